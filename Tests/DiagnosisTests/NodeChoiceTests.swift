@@ -1,5 +1,6 @@
 import Archive
 import Etcd
+import Inspectors
 import Model
 import Testing
 
@@ -322,20 +323,68 @@ struct NodeChoiceTests {
         #expect(choice(Self.seen("x", 900, of: "x", in: 8)) { $0.wishes.join = "http://x:2379" } == "join x -")
     }
 
-    @Test("restore member sees a serving majority and newer data, but not the members that were restored like it")
-    func restoreGuard() {
-        var plan = StatePlan()
-        plan.revision = 90
-        func harm(_ sightings: [PeerSighting], _ disk: NodeFacts.Disk = .init()) -> [Bool] {
-            let found = RestoreGuard(
-                own: Self.members("a")[0], sightings: sightings, disk: disk, plan: plan, restored: Self.new)
-            return [found.split != nil, found.newerData != nil]
+    private static func standbys(at revision: Int64) -> [StandbyCopy] {
+        var (cluster, migration) = (EtcdCluster(), EtcdMigration())
+        (cluster.metadata.name, cluster.status.clusterID) = ("prod", old.text)
+        (migration.spec.sourceRef.name, migration.spec.destinationRef.name) = ("prod", "spare")
+        (migration.status.phase, migration.status.sourceClusterID) = (.replaying, old.text)
+        migration.status.applied = revision
+        return StandbyCopy.all(of: cluster, among: [migration])
+    }
+
+    @Test("A new cluster drops the writes of a standby only if a person has given it up")
+    func standby() {
+        func unchosen(at revision: Int64, _ sightings: [PeerSighting] = [], change: (inout Run) -> Void = { _ in })
+            -> Int
+        {
+            let run = measured(sightings, gone: "bc") {
+                $0.facts.standbys = Self.standbys(at: revision)
+                change(&$0)
+            }
+            return run.plan.unchosenStandbys.count
+        }
+        #expect(unchosen(at: 100) == 0 && unchosen(at: 101) == 1)
+        #expect(unchosen(at: 101) { $0.wishes.gone.append("spare") } == 0)
+        #expect(unchosen(at: 91) { $0.facts.disk = .init() } == 1)
+        #expect(unchosen(at: 101, Self.seen("bc")) == 0)
+    }
+
+    @Test("restore member sees a serving majority and other writes, but not the members that were restored like it")
+    func restoreMember() {
+        func harm(
+            _ sightings: [PeerSighting], _ disk: NodeFacts.Disk = .init(), own: MeasuredWrites? = nil,
+            standby: Int64? = nil, logReach: Int64? = nil, replacesInstallation: Bool = false
+        ) -> [Bool] {
+            var facts = NodeFacts(own: Self.members("a")[0], stored: .init(cluster: Self.old, revision: 90))
+            (facts.sightings, facts.disk, facts.history) = (sightings, disk, [Self.old])
+            facts.comparisons[RestoreQuestions.pair] = own
+            facts.standbys = standby.map(Self.standbys) ?? []
+            var order = RestoreQuestions.Order(restored: Self.new)
+            order.replacesInstallation = replacesInstallation
+            let found = RestoreQuestions(facts, order, logReach: logReach)
+            return [found.split != nil, !found.losers.isEmpty]
         }
         #expect(harm(Self.seen("bc", 90)) == [true, false])
         #expect(harm(Self.members("bc").map { PeerSighting(member: $0, distrust: "unknown CA") }) == [true, false])
         #expect(harm(Self.seen("bc", 1_000_000_090, in: Self.new)) == [false, false])
         #expect(harm(Self.seen("b", serves: false)) == [false, true])
-        #expect(harm([], .init(revision: 90, pending: 1)) == [false, true])
+        #expect(harm(Self.seen("b", 80, serves: false)) == [false, false])
+        #expect(harm(Self.seen("b", nil, serves: false)) == [false, true])
+        #expect(harm(Self.seen("b", 80, in: 8, serves: false)) == [false, true])
+        #expect(harm([], standby: 90) == [false, false] && harm([], standby: 91) == [false, true])
+        #expect(harm([], logReach: 90) == [false, false] && harm([], logReach: 91) == [false, true])
+
+        let identity = RaftIdentity(member: 97, cluster: Self.old)
+        let (behind, logged) = (
+            NodeFacts.Disk(identity: identity, revision: 60),
+            NodeFacts.Disk(identity: identity, revision: 90, pending: 1)
+        )
+        #expect(harm([], logged) == [false, true] && harm([], logged, own: Self.writes(0)) == [false, false])
+        #expect(harm([], behind) == [false, false] && harm([], behind, own: Self.writes(10)) == [false, true])
+        let fresh = MeasuredWrites.compared(UnsharedWrites(count: 59, lastRevision: 60))
+        #expect(harm([], behind, own: fresh) == [false, true])
+        #expect(harm([], behind, own: fresh, replacesInstallation: true) == [false, false])
+        #expect(harm([], behind, own: Self.writes(10), replacesInstallation: true) == [false, true])
         var unstarted = NodeFacts.Disk(revision: 1_000_000_090)
         unstarted.isUnstarted = true
         #expect(harm([], unstarted) == [false, false])

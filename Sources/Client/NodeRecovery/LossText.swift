@@ -25,7 +25,10 @@ struct LossText {
             let isOnDisk: Bool = line.pair.line == .storage && line.measured.writes == ofDisk
             return isOnDisk ? ["The storage has these writes too."] : provenLoss(line)
         }
-        if case .found(let fromDisk) = plan.choice { lines += lossOfOtherNodes(fromDisk: fromDisk) }
+        if case .found(let fromDisk) = plan.choice {
+            let revision: Int64? = fromDisk ? facts.disk.reach : facts.stored?.revision
+            lines += plan.newerStandbys.map { $0.warning(beside: revision) } + lossOfOtherNodes(fromDisk: fromDisk)
+        }
         lines += open.map(openLoss)
         let none: [String] = plan.givenUp.filter(\.measured.isNone).map { proof($0.pair, $0.measured) }
         guard lines.isEmpty else { return lines + none }
@@ -71,7 +74,9 @@ struct LossText {
         let time: String = line == .storage ? evidence.storage?.plan.shownTime.map { ", \($0)" } ?? "" : ""
         let last: String = revision.map { "revision \($0)\(time)" } ?? (own?.isNone == true ? "none" : "unknown")
         let only: String =
-            own.map { $0.isNone ? "nothing" : $0.count > 0 ? amount($0) : "up to \($0.unverified.counted("write"))" }
+            own.map {
+                $0.isNone ? "nothing" : $0.count > 0 ? Self.amount($0) : "up to \($0.unverified.counted("write"))"
+            }
             ?? "unknown"
         return [
             facts.lines.cluster(of: line)?.text ?? "unknown",
@@ -80,7 +85,7 @@ struct LossText {
         ]
     }
 
-    private func amount(_ own: UnsharedWrites) -> String {
+    static func amount(_ own: UnsharedWrites) -> String {
         let isLowerBound: Bool = own.unverified > 0 || own.comparedRequests != nil
         return (isLowerBound ? "at least " : "") + own.count.counted("write")
             + (own.sharedRevision > 0 ? " after revision \(own.sharedRevision)" : "")
@@ -94,7 +99,9 @@ struct LossText {
     private func provenLoss(_ line: GivenUpLine) -> [String] {
         guard let own = line.measured.writes else { return [] }
         let example: String = own.keys.last.map { ", such as \(Self.shown($0, width: 48))" } ?? ""
-        return ["\(amount(own)) that only \(name(of: line.pair.line)) has\(example)", wayBack(line.pair.line, own)]
+        return [
+            "\(Self.amount(own)) that only \(name(of: line.pair.line)) has\(example)", wayBack(line.pair.line, own),
+        ]
     }
 
     private func wayBack(_ line: HistoryLine, _ own: UnsharedWrites) -> String {

@@ -19,6 +19,7 @@ struct NodeEvidence {
     let cluster: String?
     private(set) var nodeSurvey: NodeSurvey
     private let storageProblem: String?
+    private let standbys: [StandbyCopy]
     /// The link of this node, as it is or as it will be restored.
     private let link: NodeLink?
     private let options: NodeRecoveryOptions
@@ -81,6 +82,7 @@ struct NodeEvidence {
                 try session.warnOnce("the controller cannot read the backups (\(error))")
             }
         }
+        standbys = try await controller?.standbys(in: session) ?? []
         (self.storage, self.controller, cluster, storageProblem) = (storage, controller, name, problem)
         do {
             preparation = try Self.prepare(machine, storage, options)
@@ -240,6 +242,7 @@ struct NodeEvidence {
         var facts: NodeFacts = NodeFacts(own: node.member, stored: storage?.stored, storageProblem: storageProblem)
         facts.recorded = controller.flatMap { ClusterID(text: $0.record.wantedClusterID) }
         facts.left = (controller?.record.formerClusterIDs ?? []).compactMap { ClusterID(text: $0) }
+        facts.standbys = standbys
         facts.remembered = [storage?.members, controller?.members, link?.members].flatMap { $0 ?? [] }
         facts.history = (storage?.history ?? []).union(
             ([controller?.cluster] + notes.map { ClusterID(text: $0.clusterID) }).compactMap(\.self))

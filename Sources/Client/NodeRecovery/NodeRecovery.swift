@@ -161,6 +161,9 @@ struct NodeRecovery {
         }
         guard !command.isDryRun else { return .success }
         if command.isApproved, let line = plan.unchosenLoss.first { throw refusal(refusals.text(ofUnchosen: line)) }
+        if command.isApproved, !plan.unchosenStandbys.isEmpty {
+            throw refusal(refusals.text(ofUnchosen: plan.unchosenStandbys))
+        }
         try await requireApproval(facts)
         do {
             try await starter.resumingDependants { try await run.perform() }

@@ -18,7 +18,9 @@ struct NodeRecoveryOptions: Sendable {
 
     private static let own: [CommandOption<NodeRecoveryOptions>] = [
         CommandOption("here", \.isHere, "Repair the member of an Imported cluster on this machine"),
-        CommandOption("gone", \.gone, placeholder: "MEMBER", "On a node: members whose machines or data are lost"),
+        CommandOption(
+            "gone", \.gone, placeholder: "MEMBER",
+            "On a node: members whose machines or data are lost, or a standby whose writes you give up"),
         CommandOption(
             "join", \.join, placeholder: "URL",
             "On a node: client URL of the cluster whose writes count; it accepts the loss of any other history"),

@@ -1,5 +1,6 @@
 import Diagnosis
 import Etcd
+import Inspectors
 import Model
 import Transport
 
@@ -24,6 +25,10 @@ struct RecoveryRecord {
 
     private var query: RecordQuery {
         RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: record.metadata.name)
+    }
+
+    func standbys(in session: Session) async throws -> [StandbyCopy] {
+        StandbyCopy.all(of: record, among: try await NewerCopies.migrations(connection, in: session))
     }
 
     /// The part of the command that watches this record.

@@ -30,6 +30,15 @@ struct RefusalText {
             + "to accept it, run \(choosing(line.pair.other, over: line.pair.line))"
     }
 
+    /// The same for standbys.
+    func text(ofUnchosen standbys: [StandbyCopy]) -> String {
+        let names: [String] = standbys.map(\.name)
+        return
+            "--yes does not accept the loss of the writes that only \(names.map { "etcdcluster/\($0.inert)" }.listed) may have\n"
+            + standbys.map { "to keep them, run \($0.command)\n" }.joined()
+            + "to accept it, run \(again { $0.gone += names })"
+    }
+
     private func choosing(_ line: HistoryLine, over other: HistoryLine) -> ShellCommand {
         command(wishes.choosing(line, over: other, facts))
     }
@@ -102,10 +111,16 @@ struct RefusalText {
             return
                 "\(peer.member.label) has a newer database, but the write-ahead log of this node may reach further; start etcd here, and run the command again"
         case .newerPeer(let peer):
+            let isSameCluster: Bool = facts.disk.revision == nil || peer.cluster == facts.disk.identity?.cluster
+            let state: String =
+                peer.revision.map {
+                    isSameCluster
+                        ? "has revision \($0), which is newer than this disk" : "has revision \($0) of another cluster"
+                } ?? "may have newer data"
             let there: ShellCommand =
                 "\(elsewhere) --gone \((wishes.gone + [name]).filter { $0 != peer.member.label }.distinct.joined(separator: ","))"
             return
-                "\(peer.member.label) is alive and \(peer.revision.map { "has revision \($0), which is newer than this disk" } ?? "may have newer data"); "
+                "\(peer.member.label) is alive and \(state); "
                 + "run \(there) on \(peer.member.label) first, and then this command again"
         case .silent(let names):
             if let forced = facts.groups.first(where: {

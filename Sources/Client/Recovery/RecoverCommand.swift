@@ -171,13 +171,14 @@ struct RecoverCommand: Command {
                     ?? "no data of etcdcluster/\(cluster) is left, and it has no backup; restore a copy with \"lodestone "
                     + "restore --from-file\"")
         }
-        if let bump = choice.revisionBump(wish: request.revisionBump) {
+        let isDecided: Bool = choice.lacksWritesOf.isEmpty || source != nil
+        if isDecided, let bump = choice.revisionBump(wish: request.revisionBump) {
             try session.console.note(
                 "the revision will be increased by \(bump) and compacted, so that watchers read everything again "
                     + "(--revision-bump)")
         }
         guard !isDryRun else { return .success }
-        guard choice.lacksWritesOf.isEmpty || source != nil else {
+        guard isDecided else {
             let names: [String] = [choice.name] + choice.lacksWritesOf
             throw CommandFailure(
                 "\(names.listed) have different histories, and each choice may lose writes; nothing was changed"

@@ -65,7 +65,7 @@ struct RestoreMemberCommand: Command {
         repair members with the least loss, use "lodestone recover" instead.
 
         The command looks first. Without --force, it refuses while a majority serves. Unless you name an earlier state,
-        it also refuses if this disk or another member has newer data than the backups. It refuses if the live data does not
+        it also refuses if this disk, another member or a standby has writes that the backups lack. It refuses if the data does not
         fit into the quota in the settings of this node or, without those, in the backup.
 
         If a unit or a manifest of this machine names the directory, the command first runs that etcd with its user and
@@ -294,7 +294,7 @@ struct RestoreMemberCommand: Command {
         try await look(
             as: members.first { $0.name == name }, among: backup.candidates, plan,
             restored: (
-                outcome.cluster.id, applied,
+                outcome.cluster.id, RestoreObjections.Draft(database: "\(directory.draft)/snap/db", index: applied),
                 revisionBump != nil || record?.status.incarnation == outcome.cluster.id.text
             ), session)
         if directory.lacksLog, node == nil {
@@ -339,7 +339,8 @@ struct RestoreMemberCommand: Command {
         let disk: MemberDisk = MemberDisk(path, logDirectory: node?.logDirectory)
         if let identity = disk.identity, let stored = disk.stored {
             choice.disk = RestoredMembers.Disk(
-                identity: identity, stored: stored, isCurrent: DataDirectory.revision(in: path) ?? 0 >= plan.revision)
+                identity: identity, stored: stored,
+                isCurrent: RevisionOrder(of: DataDirectory.revision(in: path), to: plan.revision).hasReached)
         }
         choice.configured = (node.map { [$0.member] + $0.initialMembers } ?? []) + (files?.members ?? [])
         let voters: [EtcdMember] = listed.isEmpty ? try choice.voters() : listed
@@ -356,7 +357,7 @@ struct RestoreMemberCommand: Command {
     /// Asks the disk and the other members; a dry run, which has no `restored` cluster, only warns.
     private func look(
         as listed: EtcdMember?, among stored: [EtcdMember], _ plan: StatePlan,
-        restored: (id: ClusterID, index: UInt64, isFollowing: Bool)?, _ session: Session
+        restored: (id: ClusterID, draft: RestoreObjections.Draft, isFollowing: Bool)?, _ session: Session
     ) async throws {
         let engine: HTTPEngine = HTTPEngine()
         defer { engine.shutdown() }
@@ -371,36 +372,30 @@ struct RestoreMemberCommand: Command {
             node = try? NodeReader(files: .saved(set, at: "")).read(as: set)
             if let node { survey.identify(as: node, in: .saved(set, at: "")) }
         }
-        let facts: NodeFacts.Disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }
-        let (own, known): (EtcdMember, [EtcdMember]) = (listed ?? node?.member ?? EtcdMember(), facts.members + stored)
-        // A copy at other addresses, without the files of a node, does not touch its source.
-        let sightings: [PeerSighting] =
-            files != nil || known.contains(where: own.hasAddress) ? await survey.ask(known) : []
-        var harm: RestoreGuard = RestoreGuard(
-            own: own, sightings: sightings, disk: facts, plan: plan, restored: restored?.id,
-            isFollowing: restored?.isFollowing ?? false)
-        if let restored, facts.revision == nil, facts.identity?.cluster.text == plan.backup.cluster.id {
-            harm.logReach =
-                plan.backup.content.revision
-                + Int64(try await BlockingTask.run { LogTail(files: disk.logFiles, after: restored.index).changes })
-        }
+        var facts: NodeFacts = NodeFacts(own: listed ?? node?.member ?? EtcdMember())
+        facts.disk = try await BlockingTask.run { NodeFacts.Disk(reading: disk) }
+        let known: [EtcdMember] = facts.disk.members + stored
         let isLatest: Bool =
             source.past.point == nil && !plan.location.isEmpty
             && (source.isLatest || location?.contains(plan.backup.name) != true)
-        if !isForced, restored != nil, let problem = harm.split ?? (isLatest ? harm.newerData : nil) {
+        // A copy at other addresses, without the files of a node, does not touch its source.
+        if files != nil || known.contains(where: facts.own.hasAddress) {
+            facts.sightings = await survey.ask(known)
+            if isLatest, let cluster {
+                facts.standbys = try await RestoreObjections.standbys(of: cluster, source.connection, in: session)
+            }
+        }
+        var order: RestoreQuestions.Order = RestoreQuestions.Order(restored: restored?.id)
+        order.isFollowing = restored?.isFollowing ?? false
+        order.replacesInstallation = nodeFiles.mode == .replace
+        let objections: RestoreObjections = try await RestoreObjections(facts, order, plan, disk, restored?.draft)
+        if !isForced, restored != nil {
             let from: [String] =
                 plan.location.isEmpty ? [] : location.map { ["--from", $0] + source.accessArguments } ?? []
             let recover: ShellCommand = "lodestone recover \([cluster].compactMap(\.self) + from) --here"
-            throw CommandFailure(
-                "\(problem); nothing was restored\nto repair this member with the least loss, run \(recover)\n"
-                    + "to set the cluster back, \(harm.split == nil ? "" : "stop all members first, or ")add --force")
+            try objections.require(isLatest: isLatest, recover: recover)
         }
-        let hidden: String? = sightings.first { $0.distrust != nil }.map {
-            "\($0.member.label) still runs, and may serve; stop it before you start this member"
-        }
-        for case let warning? in [
-            harm.split, harm.newerData.map { "\($0); the restored cluster loses these writes" }, hidden,
-        ] { try session.warnOnce(warning) }
+        for warning in objections.warnings { try session.warnOnce(warning) }
     }
 
     /// What the data of the draft needs; it is read only if there is something to compare.

@@ -44,6 +44,15 @@ struct ChangeLogTests {
                 let path = "\(source.directory)/at-\(revision)-\(uniqueName()).db"
                 #expect(try await source.log.rebuild(through: revision, from: snapshot, to: path) == revision)
                 #expect(try DatabaseFile(path: path).summary().hash.hash == hashes[revision], "revision \(revision)")
+                if revision > source.base {
+                    var backup = BackupManifest()
+                    (backup.cluster.namespace, backup.cluster.name) = (orders.namespace, orders.name)
+                    backup.cluster.incarnation = orders.incarnation
+                    let prints = try await BackupArchive(storage: source.storage, keys: source.log.keys)
+                        .lastWrites(upTo: revision, of: backup, try await source.log.index())
+                    let own = try WritePrint.last(in: try DatabaseFile(path: path), upTo: revision)
+                    #expect(prints.last?.revision == revision && prints.last == own.last)
+                }
                 unlink(path)
             }
             let error = await #expect(throws: ArchiveError.self) {

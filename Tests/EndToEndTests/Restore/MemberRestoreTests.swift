@@ -133,6 +133,7 @@ struct MemberRestoreTests {
             try await etcd.stop(0)
             let again = try await restore()
             #expect(again.status == 0 && again.output.contains("raised to 2000000002"), "\(again)")
+            #expect(again.errors.contains("this disk has 1 write after revision 2"), "\(again)")
             #expect(again.errors.contains("loses these writes") && directoryEntries(member.dataDirectory).count == 2)
         }
     }

@@ -103,7 +103,27 @@ struct Remains {
         evidence.add(
             controller.store.backups(of: cluster), of: cluster, served: servedIncarnations(of: cluster),
             at: world.life.now)
-        return evidence.result(for: remains)
+        let backup = controller.store.backups(of: cluster).first { $0.metadata.name == evidence.backupName }
+        for question in evidence.questions {
+            let source =
+                question.source.map { data(of: $0, in: cluster)?.state.keys } ?? backup.flatMap(world.file)?.keys
+            // The model of a change log has no keys.
+            guard let source, source.revision >= question.revision,
+                let survivor = data(of: question.survivor, in: cluster)?.state.keys
+            else { continue }
+            evidence.isShared[question] = source.continues(survivor) || survivor.continues(source)
+        }
+        let result = evidence.result(for: remains)
+        if let first = result.choices.first, first.lacksWritesOf.isEmpty, first.revision != nil, !first.isBackup,
+            let kept = data(of: first.name, in: cluster)?.state.keys
+        {
+            for other in evidence.ranked {
+                world.life.require(
+                    data(of: other.name, in: cluster).map { kept.continues($0.state.keys) } ?? true, .personChooses,
+                    "\(first.name) is the default, and lacks writes of \(other.name)")
+            }
+        }
+        return result
     }
 
     private func examine(_ remains: MemberRemains, of cluster: EtcdCluster) -> RecoveryEvidence.Finding {

@@ -1,4 +1,5 @@
 package import Etcd
+package import Inspectors
 package import Model
 
 /// What a recovery has found at the peers, on the disk and in the storage.
@@ -120,6 +121,8 @@ package struct NodeFacts: Sendable {
     /// The clusters that the record has left; they link a disk to a cluster that is several recoveries later.
     package var left: [ClusterID] = []
     package var successors: [Successor] = []
+    /// The clusters that have followed the writes of the record's cluster, as far as the controller answers.
+    package var standbys: [StandbyCopy] = []
     /// The clusters against which a person has chosen.
     package var abandoned: Set<ClusterID> = []
     package var comparisons: [LinePair: MeasuredWrites] = [:]

@@ -34,6 +34,13 @@ package struct KnownLines {
         OwnWrites(kinship: kinship(of: peer.cluster, to: cluster), revision: peer.revision, otherRevision: revision)
     }
 
+    /// The same for a standby; a disk without a log shows no ID, but it is of a member of the record's cluster.
+    func ownWrites(of standby: StandbyCopy, beside line: HistoryLine) -> OwnWrites {
+        standby.ownWrites(
+            beside: revision(of: line, beside: .storage),
+            kinship: kinship(of: standby.followed, to: cluster(of: line) ?? facts.recorded))
+    }
+
     func kinship(of cluster: ClusterID?, to other: ClusterID?) -> OwnWrites.Kinship {
         if cluster != nil, cluster == other { return .sameHistory }
         if facts.descends(other, from: cluster) { return .source }

@@ -1,4 +1,5 @@
 package import Etcd
+package import Inspectors
 package import Model
 
 /// One step of a repair on a node.
@@ -35,12 +36,21 @@ package struct NodeRepairPlan: Sendable, Equatable {
     package let wishes: NodeWishes
     package let choice: NodeChoice
     package let givenUp: [GivenUpLine]
+    /// The standbys that may have writes which a new cluster lacks.
+    package let newerStandbys: [StandbyCopy]
     package private(set) var steps: [RepairStep] = []
 
     package init(_ facts: NodeFacts, _ wishes: NodeWishes) {
         self.wishes = wishes
         choice = NodeChoice(facts, wishes)
         givenUp = GivenUpLine.pairs(of: choice, facts, wishes).map { GivenUpLine($0, facts, wishes) }
+        if case .found(let fromDisk) = choice {
+            newerStandbys = facts.standbys.filter {
+                facts.lines.ownWrites(of: $0, beside: fromDisk ? .disk : .storage).mayExist
+            }
+        } else {
+            newerStandbys = []
+        }
         let abandoned: Set<ClusterID> = abandoned(facts)
         let isTakenBack: Bool = choice.group.map { facts.abandoned.contains($0.cluster) } ?? false
         let storing: [RepairStep] = abandoned.isEmpty && !isTakenBack ? [] : [.storeChoice(abandoning: abandoned)]
@@ -76,6 +86,9 @@ package struct NodeRepairPlan: Sendable, Equatable {
         // Another serving cluster stays as it is, until its own nodes are repaired.
         givenUp.filter { $0.measured.hasOwn && !$0.isChosen && [.disk, .storage].contains($0.pair.line) }
     }
+
+    /// The same for standbys, which the user gives up with `--gone`.
+    package var unchosenStandbys: [StandbyCopy] { newerStandbys.filter { !wishes.gone.contains($0.name) } }
 
     /// Whether a run that fails after these steps starts etcd again: it ran, and still has its data and its place.
     package func goesBack(after done: [RepairStep], _ facts: NodeFacts) -> Bool {

@@ -69,6 +69,19 @@ package final class LineComparer {
             facts.lines.isTailAcknowledged(in: pair, wishes))
     }
 
+    /// Compares a disk whose database is verified with a database file.
+    ///
+    /// - Throws: `CancellationError`; any other failure is a result.
+    package static func writes(of disk: MemberDisk, notIn database: String) async throws -> MeasuredWrites {
+        do {
+            let own: Content = try await BlockingTask.run { try read(disk, isVerified: true) }
+            return try await compare(own, with: DatabaseOutline(try DatabaseFile(path: database)), [], true)
+        } catch {
+            try Task.checkCancellation()
+            return .failed("\(error)")
+        }
+    }
+
     private static func compare(
         _ own: Content, with other: DatabaseOutline, _ otherTail: [RevisionChange], _ isAcknowledged: Bool
     ) async throws -> MeasuredWrites {
