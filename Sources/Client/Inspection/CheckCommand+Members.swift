@@ -53,11 +53,16 @@ extension CheckCommand {
         return report
     }
 
-    /// A document is the report of the first member, with those of the further ones in `others`.
+    /// A document is the report of the first member with a problem, so that no reader misses it; `others` has the rest.
     private func show(_ parts: [(title: String, report: CheckReport)], in session: Session) throws {
         guard !output.isDocument else {
-            var document: Value = parts.first?.report.encoded ?? [:]
-            if parts.count > 1 { document["others"] = parts.dropFirst().map(\.report).encoded }
+            var reports: [CheckReport] = parts.map(\.report)
+            let worst: Int? = [Severity.critical, .warning].lazy.compactMap { [reports] severity in
+                reports.firstIndex { $0.hasFindings(from: severity) }
+            }.first
+            if let worst { reports.swapAt(0, worst) }
+            var document: Value = reports.first?.encoded ?? [:]
+            if reports.count > 1 { document["others"] = Array(reports.dropFirst()).encoded }
             return try session.console.write(output.text(of: document))
         }
         for (index, part) in parts.enumerated() {

@@ -92,7 +92,7 @@ struct CheckCommand: Command {
         defer { engine.shutdown() }
         if let node = members.nodeMembers(in: session) {
             if !node.all.isEmpty { for line in node.foreign { try session.console.note("not checked: \(line)") } }
-            if node.hasSeveral || node.all.contains(where: { !$0.isResolved }) {
+            if node.hasSeveral || node.hasUnresolved {
                 return try await checkAll(of: node, engine, in: session)
             }
         }

@@ -90,9 +90,11 @@ struct StorageReader {
         }
         let near: [String] =
             DataDirectorySearch.usual.map(files.path) + [File.parent(data)] + children(of: data) + siblings
+        // The data of another member of this machine must never be offered as that of this one.
+        let taken: [String] = [data] + NodeMembers(on: files).all.compactMap(\.node.dataDirectory)
         var found: [String: Int64] = [:]
         for directory in near.distinct
-        where DataDirectorySearch.hasData(directory) && File.resolved(directory) != File.resolved(data) {
+        where DataDirectorySearch.hasData(directory) && !taken.contains(where: { File.isSame($0, directory) }) {
             found[directory] = DataDirectorySearch.revision(in: directory)
         }
         return found

@@ -88,6 +88,9 @@ package struct NodeMembers: Sendable {
     /// Whether the user has to select a member.
     package var hasSeveral: Bool { all.count + unread.count > 1 }
 
+    /// Whether the settings of a member are unknown because it does not run.
+    package var hasUnresolved: Bool { all.contains { !$0.isResolved } || unread.contains(where: \.isHidden) }
+
     /// The best value of `--member` that means only this member.
     package func selector(of member: Member) -> String {
         member.names.first { name in all.count { $0.names.contains(name) } == 1 } ?? member.node.file
@@ -196,6 +199,7 @@ package struct NodeMembers: Sendable {
                 if unit.leadsToMember { unread.append(Unread(name: unit.name, failure: error)) }
             }
         }
+        let first: Int = all.count
         // Of several units for one directory, the one with settings counts, and then the one that is in use.
         func rank(_ entry: (node: NodeDescription, unit: EtcdUnit)) -> Int {
             (Self.hasDefaultAddresses(entry.node) ? 4 : 0) + (entry.unit.isActive == true ? 0 : 2)
@@ -209,6 +213,8 @@ package struct NodeMembers: Sendable {
                 unused.append((Member(node), unit))
             }
         }
+        // The order does not change when a member stops.
+        all[first...].sort { $0.node.unit ?? "" < $1.node.unit ?? "" }
         return hidden
     }
 

@@ -51,7 +51,17 @@ package struct NodePreparation: Sendable {
     ) throws {
         self.version = version.flatMap { EtcdVersion($0) }
         let reading: Result<NodeDescription?, NodeFailure> = try NodeMembers(on: machine).target(wish.member)
-        let found: NodeDescription? = try? reading.get()
+        let saved: [Saved] =
+            wish.files == .skip
+            ? []
+            : sets.compactMap { set in
+                (try? NodeReader(files: .saved(set, at: machine.root)).read(as: set)).flatMap {
+                    $0.dataDirectory == nil ? nil : (set, $0)
+                }
+            }
+        let found: NodeDescription? = (try? reading.get()).flatMap { node in
+            saved.contains { $0.set.node == wish.member && Self.isNeighbour(node, of: $0.node) } ? nil : node
+        }
         try found?.requireKnown()
         // Nothing can start a plain process again.
         let installed: NodeDescription? = found.flatMap { $0.dataDirectory == nil || $0.distribution == nil ? nil : $0 }
@@ -59,16 +69,12 @@ package struct NodePreparation: Sendable {
         if let installed, let selector = wish.member, NodeMembers.means(selector, installed) {
             options.member = installed.name
         }
-        let saved: [Saved] =
-            options.files == .skip
-            ? []
-            : sets.compactMap { set in
-                (try? NodeReader(files: .saved(set, at: machine.root)).read(as: set)).flatMap {
-                    $0.dataDirectory == nil ? nil : (set, $0)
-                }
-            }
         guard let first = installed ?? saved.first?.node else {
-            _ = try reading.get()
+            if let process = try reading.get(), process.dataDirectory != nil {
+                throw NodeFailure(
+                    "neither systemd nor the kubelet starts this etcd (\(process.file.inert)); to replace its data, stop it and use `lodestone restore member`"
+                )
+            }
             throw NodeFailure(
                 "no files of kubeadm, k3s, RKE2 or systemd describe an etcd member on this machine\n"
                     + (sets.isEmpty
@@ -140,6 +146,16 @@ package struct NodePreparation: Sendable {
         guard let several = matches.first(where: { !$0.isEmpty }) else { return nil }
         throw NodeFailure(
             "the files of \(several.map(\.set.node).listed.inert) fit this machine; name its member with --member")
+    }
+
+    /// Whether a service runs beside a saved one, of which it shares neither the unit, nor the data, nor a peer port.
+    private static func isNeighbour(_ node: NodeDescription, of saved: NodeDescription) -> Bool {
+        func ports(_ node: NodeDescription) -> Set<Int> {
+            Set(node.member.peerURLs.compactMap { try? Endpoint(url: $0).port })
+        }
+        return node.unit != nil && saved.unit != nil && node.unit != saved.unit
+            && node.dataDirectory != saved.dataDirectory
+            && ports(node).isDisjoint(with: ports(saved))
     }
 
     /// The hosts by which a member is tied to its machine.

@@ -33,8 +33,10 @@ package struct HeldData: Sendable {
                 throw FileError(path, errno: errno)
             }
         }
-        // A new disk has a directory that belongs to root.
-        if node != nil, let owner, FileOwner(of: path)?.user == 0, LinkGuard.chown(path, owner.user, owner.group) != 0 {
+        // A new disk has a directory that belongs to root. systemd gives a state directory to its user together with the
+        // data in it, but only while the directory itself has another owner.
+        let isNew: Bool = FileOwner(of: path)?.user == 0 && !File.exists("\(path)/member/snap/db")
+        if node != nil, let owner, isNew, LinkGuard.chown(path, owner.user, owner.group) != 0 {
             throw FileError(path, errno: errno)
         }
         directory = try DataDirectory(path, owner: owner, server: server)
