@@ -92,11 +92,11 @@ struct NodeRecovery {
                 if !services.isEmpty { try await requireApproval(facts) }
                 try await starter.resumingDependants {}
             }
-            if hasActed { try await requireProof(of: nil, facts, in: group) }
+            let proof: MemberProof? = hasActed ? try await requireProof(of: nil, facts, in: group) : nil
             let isSound: Bool = !diagnosis.findings.contains {
                 $0.severity > .info && $0.members.contains(facts.own.label)
             }
-            return try await ending(plan, facts).conclude(in: group, isSound: isSound)
+            return try await ending(plan, facts).conclude(in: group, proof: proof, isSound: isSound)
         }
         if let server = preparation.node.server, plan.steps.contains(where: \.concernsMember) {
             for (number, step) in zip(1..., await text(facts).steps(of: server, for: plan.choice)) {
@@ -194,14 +194,15 @@ struct NodeRecovery {
                 "\(rival.member.label) has begun to serve at the same time, so there are two clusters; run \(text(facts).elsewhere) here and there"
             )
         }
-        if hasActed || plan.steps.contains(where: \.concernsMember) {
-            try await requireProof(of: run, facts, in: group)
-        }
-        return try await ending(plan, facts).conclude(in: group)
+        let needsProof: Bool = hasActed || plan.steps.contains(where: \.concernsMember)
+        let proof: MemberProof? = needsProof ? try await requireProof(of: run, facts, in: group) : nil
+        return try await ending(plan, facts).conclude(in: group, proof: proof)
     }
 
     /// Fails unless the member serves the expected data, takes a write, and agrees with its peers.
-    private func requireProof(of run: RepairRun?, _ facts: NodeFacts, in group: ServingGroup) async throws {
+    private func requireProof(of run: RepairRun?, _ facts: NodeFacts, in group: ServingGroup) async throws
+        -> MemberProof
+    {
         // A write would raise the alarm again at the members that still have the former quota.
         let awaitsQuota: Bool =
             group.members.count > 1 && cured.contains { if case .raiseQuota = $0 { true } else { false } }
@@ -215,8 +216,15 @@ struct NodeRecovery {
                 try session.warnOnce("the member still serves other data to clients; stop its etcd (\(error))")
             }
         }
-        let result: ProofText = ProofText(proof: proof, members: group.members, recover: text(facts).elsewhere)
+        var peer: NodeDescription = evidence.nodeSurvey.node
+        peer.endpoints = Array(
+            group.sightings.filter { !$0.member.matches(facts.own) }.compactMap(\.servingURL).prefix(1))
+        if command.node.access.certificate != nil { peer.client = nil }
+        let access: ShellCommand = "\(peer.options) \(command.node.access.loginArguments)"
+        let result: ProofText = ProofText(
+            proof: proof, members: group.members, peer: access, recover: text(facts).elsewhere)
         if let lines = result.lines(isWithdrawn: isWithdrawn) { throw CommandFailure(lines) }
+        return proof
     }
 
     /// What a plan does to the services that depend on etcd.

@@ -8,6 +8,8 @@ struct ProofText {
     let proof: MemberProof
     /// The members of the cluster, with the repaired one.
     let members: [EtcdMember]
+    /// The options with which this node reaches a serving peer.
+    let peer: ShellCommand
     /// `recover` for this node.
     let recover: ShellCommand
 
@@ -16,13 +18,13 @@ struct ProofText {
         guard let flaw = proof.flaw, let problem = proof.problem else { return nil }
         guard isWithdrawn else { return "the repair has not succeeded: \(problem)\n\(remedy(for: flaw))" }
         let list: String = MemberChoice.list(members.filter { !$0.isLearner })
-        let save: ShellCommand = "lodestone snapshot save etcd.db"
+        let save: ShellCommand = "lodestone snapshot save etcd.db \(peer)"
         let restore: ShellCommand = "lodestone restore member --from etcd.db --find-data-dir --initial-cluster \(list)"
         return """
             the repair has not succeeded: \(problem)
             \(proof.member.inert) was removed from the cluster again, and its etcd is stopped; the other members are unchanged
             their data is not the result of their log, as after a file "db" was replaced, so each new member gets other data
-            to repair that, stop the clients, run \(save) on a serving member, and copy the file to all nodes
+            to repair that, stop the clients, run \(save), and copy the file to all nodes
             then stop etcd on all members, run \(restore) on each, and start etcd
             """
     }

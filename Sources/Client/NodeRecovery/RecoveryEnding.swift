@@ -20,12 +20,14 @@ struct RecoveryEnding {
     private var preparation: NodePreparation { evidence.preparation }
     private var hasActed: Bool { plan.steps.contains(where: \.concernsMember) }
 
-    func conclude(in group: ServingGroup, isSound: Bool = true) async throws -> ExitCode {
+    func conclude(in group: ServingGroup, proof: MemberProof?, isSound: Bool = true) async throws -> ExitCode {
         let apart: [PeerSighting] = facts.peers(apartFrom: group)
         let joining: ShellCommand = "\(text.elsewhere) --join \(group.urls.first ?? "")"
         let down: [String] = group.members.filter { !$0.isLearner && !group.isServed(by: $0) }.map(\.label)
+        let revision: Int64? =
+            proof?.served.revision ?? group.sightings.first { $0.member.matches(facts.own) }?.revision
         let state: String =
-            "\(facts.own.name) serves\(revision(in: group).map { " revision \($0)" } ?? "") in cluster \(group.cluster), which has "
+            "\(facts.own.name) serves\(revision.map { " revision \($0)" } ?? "") in cluster \(group.cluster), which has "
             + (group.members.count == 1
                 ? "no other member." : "the members \(group.members.map(\.label).sorted().listed).")
         let isWhole: Bool = apart.isEmpty && down.isEmpty && preparation.writer == nil
@@ -59,11 +61,6 @@ struct RecoveryEnding {
         guard !command.isDryRun else { return .success }
         // Further nodes should not wait for a backup.
         return try await record(group, waits: command.waits && !hasActed && down.isEmpty)
-    }
-
-    /// The revision that the member of this node has reported itself.
-    private func revision(in group: ServingGroup) -> Int64? {
-        group.sightings.first { $0.member.matches(facts.own) }?.revision
     }
 
     /// Lets the storage, the link of this node and the controller know the cluster.

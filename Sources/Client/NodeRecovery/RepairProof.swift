@@ -7,27 +7,27 @@ import Observers
 
 /// Reads the evidence for the ``MemberProof`` of a repaired member from that member and from its peers.
 struct RepairProof {
-    /// A serving member with the clients that ask it.
+    /// A member with the clients that ask it; one that was not seen to serve has none, and is asked at its peer port.
     private struct Asked: Sendable {
         let sighting: PeerSighting
-        let client: EtcdClient
-        let anonymous: EtcdClient
+        let client: EtcdClient?
+        let anonymous: EtcdClient?
         let survey: PeerSurvey
 
         init(_ sighting: PeerSighting, _ survey: PeerSurvey) throws {
             self.sighting = sighting
             self.survey = survey
-            client = try survey.client(at: sighting.servingURL ?? "")
-            anonymous = try survey.client(at: sighting.servingURL ?? "", isAnonymous: true)
+            client = try sighting.servingURL.map { try survey.client(at: $0) }
+            anonymous = try sighting.servingURL.map { try survey.client(at: $0, isAnonymous: true) }
         }
 
         /// Nil if the member shows it only to a user.
-        func revision() async -> Int64? { try? await client.status().header.revision }
+        func revision() async -> Int64? { try? await client?.status().header.revision }
 
         /// The revision after the member has applied all committed entries; it waits for that before it checks the user.
         func currentRevision() async -> Int64? {
             do throws(EtcdError) {
-                return try await anonymous.latestRevision()
+                return try await anonymous?.latestRevision()
             } catch {
                 return error.isDenial ? await revision() : nil
             }
@@ -35,7 +35,7 @@ struct RepairProof {
 
         /// The hash at a revision, where 0 is the latest one.
         func hash(at revision: Int64) async -> KeyspaceHash? {
-            if let answer = try? await client.hashKV(revision: revision, timeout: .seconds(300)) {
+            if let answer = try? await client?.hashKV(revision: revision, timeout: .seconds(300)) {
                 return KeyspaceHash(answer, at: revision == 0 ? answer.header.revision : revision)
             }
             guard let url = sighting.member.peerAddresses.first else { return nil }
@@ -56,15 +56,15 @@ struct RepairProof {
             of: facts.own.label, expected: expected, served: MemberProof.Figures(), write: .failed("it does not serve"))
         guard let seen = group.sightings.first(where: { $0.member.matches(facts.own) }) else { return proof }
         let own: Asked = try Asked(seen, survey)
-        let others: [PeerSighting] = group.sightings.filter { $0 != seen && !facts.outvoted.contains($0.member.name) }
+        let others: [PeerSighting] = others(beside: seen).filter { !facts.outvoted.contains($0.member.name) }
         // The leader comes last, because hashing stops a member's writes.
         let peers: [Asked] = try (others.filter { !$0.isLeader } + others.filter(\.isLeader)).map {
             try Asked($0, survey)
         }
         defer {
             for asked in peers + [own] {
-                asked.client.close()
-                asked.anonymous.close()
+                asked.client?.close()
+                asked.anonymous?.close()
             }
         }
         for peer in peers {
@@ -84,12 +84,19 @@ struct RepairProof {
         return proof
     }
 
+    /// The serving peers; if this node reaches none at its client port, the other voters of the cluster.
+    private func others(beside own: PeerSighting) -> [PeerSighting] {
+        guard group.sightings.count == 1 else { return group.sightings.filter { $0 != own } }
+        return group.members.filter { !$0.isLearner && $0.id != own.member.id }.map { PeerSighting(member: $0) }
+    }
+
     private func write(at own: Asked) async throws -> MemberProof.Write {
-        var write: MemberProof.Write = await MemberProof.Write(at: own.anonymous, timeout: .seconds(10))
+        guard let client = own.anonymous else { return .failed("it does not serve") }
+        var write: MemberProof.Write = await MemberProof.Write(at: client, timeout: .seconds(10))
         for _ in 1..<Self.attempts {
             guard case .failed = write else { break }
             try await Task.sleep(for: .seconds(1))
-            write = await MemberProof.Write(at: own.anonymous, timeout: .seconds(10))
+            write = await MemberProof.Write(at: client, timeout: .seconds(10))
         }
         return write
     }
@@ -109,6 +116,8 @@ struct RepairProof {
                 result.hash = MemberProof.Hash(theirs)
             }
             revision = 0
+            // A cancelled task fails after the comparison.
+            if result.hasSameHash == nil { try? await Task.sleep(for: .seconds(1)) }
         }
     }
 
@@ -116,7 +125,7 @@ struct RepairProof {
     private func countKeys(at own: Asked, _ proof: inout MemberProof) async {
         guard proof.expected.keys != nil, let revision = proof.expected.revision else { return }
         do throws(EtcdError) {
-            proof.served.keys = try await own.client.count(
+            proof.served.keys = try await own.client?.count(
                 .all, revision: revision, isSerializable: true, timeout: .seconds(120))
         } catch {
             if error.isDenial || error.code == .compacted { proof.expected.keys = nil }

@@ -53,9 +53,8 @@ struct MemberRestoreProof {
     }
 
     /// Refuses a directory that the member does not use although it runs on this machine; a copy has other addresses.
-    func requireUse(of target: String, by own: [EtcdMember], installed: NodeDescription?) throws {
+    func requireUse(of target: String, by own: [EtcdMember], among nodes: [NodeDescription]) throws {
         guard node == nil else { return }
-        let nodes: [NodeDescription] = installed.map { [$0] } ?? NodeMembers(on: NodeFiles()).all.map(\.node)
         for other in nodes where other.starter != nil {
             let isInContainer: Bool = other.starter == .staticPod && other.flags["data-dir"] == target && !isMounted
             let isMember: Bool = own.contains { $0.name == other.name && other.member.hasAddress(of: $0) }
@@ -128,7 +127,9 @@ struct MemberRestoreProof {
         }
         let etcd: String = "\(trial.program.inert)\(trial.account == nil ? "" : " as user \(node.owner?.names ?? "")")"
         let remedy: String =
-            "Correct \((node.configurationFile ?? node.unit ?? node.file).inert), or the files that it names."
+            trial.account.map { $0.user != directory.owner?.user } == true
+            ? "Leave out --owner, so that the user of etcd gets the files."
+            : "Correct \((node.configurationFile ?? node.unit ?? node.file).inert), or the files that it names."
         switch result {
         case .untried(let reason): return .untried(reason)
         case .ended(let words): return .failed(problem: "\(etcd) does not start on a copy (\(words))", remedy: remedy)

@@ -28,6 +28,8 @@ struct RestoreMemberCommand: Command {
     private(set) var isControllerOpen: Bool = true
     /// What the files of the distribution say about etcd; nil if the machine has none.
     private var installed: NodeDescription?
+    /// The members of this machine, once they are read.
+    private var local: NodeMembers?
     /// The node files of the backup; nil if none are to be written.
     private var files: NodeFileRestore?
     /// The absolute path of the data directory, once it is known.
@@ -163,6 +165,7 @@ struct RestoreMemberCommand: Command {
 
     /// Completes the options from the files of the node or, if it has none, from those in the backup.
     private mutating func run(_ engine: HTTPEngine, _ session: Session) async throws {
+        local = NodeMembers(on: NodeFiles())
         if findsDirectory, dataDirectory == nil, !distribution.isGiven {
             let found: String = try DataDirectorySearch(files: NodeFiles()).directory(of: member)
             dataDirectory = found
@@ -269,7 +272,9 @@ struct RestoreMemberCommand: Command {
         let (members, name) = try await BlockingTask.run {
             try choose(among: backup, listed: listed, record, in: directory.path, for: plan)
         }
-        try proof.requireUse(of: target, by: members.filter { $0.name == name }, installed: installed)
+        try proof.requireUse(
+            of: target, by: members.filter { $0.name == name },
+            among: installed.map { [$0] } ?? local?.all.map(\.node) ?? [])
         let quota: MemberQuota = MemberQuota(of: node, restoring: plan.backup)
         let restore = MemberRestore(
             summary: state.summary, source: ClusterID(text: plan.backup.cluster.id) ?? 0, members: members,
@@ -325,7 +330,7 @@ struct RestoreMemberCommand: Command {
 
     /// The settings of the etcd that uses a data directory; nil if the files of this machine name none.
     private func node(at path: String) -> NodeDescription? {
-        installed?.dataDirectory == path ? installed : NodeMembers(on: NodeFiles()).member(at: path)
+        installed?.dataDirectory == path ? installed : local?.member(at: path)
     }
 
     /// Adds what this machine knows, and returns the voters and the name of its own member; this blocks the thread.
