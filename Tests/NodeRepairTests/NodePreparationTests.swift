@@ -162,4 +162,27 @@ struct NodePreparationTests {
         #expect(covered == [true, true, true, false])
         #expect(try issued.belongs(toPrivateKeyPEM: readTextFile(new.path("/s/m-key.pem")) ?? ""))
     }
+
+    @Test("An erased service is restored beside another one, but the files of another node never replace a member")
+    func neighbour() throws {
+        func unit(_ name: String, _ port: Int) -> String {
+            "[Service]\nExecStart=etcd --name \(name) --data-dir /\(name) --advertise-client-urls http://localhost:1\(port) "
+                + "--initial-advertise-peer-urls http://localhost:\(port)"
+        }
+        let directory = try TemporaryDirectory("node", holdsMembers: false)
+        defer { withExtendedLifetime(directory) {} }
+        let machine = NodeFiles(root: directory.path)
+        try File.makeDirectory(File.parent(machine.path(Self.unit)))
+        try writeTextFile(machine.path(Self.unit), unit("a", 2380))
+        for (port, isRestored) in [(2382, true), (2380, false)] {
+            let other = NodeFiles(root: directory.file("\(port)"))
+            try File.makeDirectory(other.path("/etc/systemd/system"))
+            try writeTextFile(other.path("/etc/systemd/system/b.service"), unit("b", port))
+            let set = try NodeFileCollector.collect(
+                NodeLayout(distribution: "systemd", files: other),
+                etcd: try #require(try NodeReader(files: other).read()))
+            let preparation = try? NodePreparation(on: machine, sets: [set], version: nil, .init(member: "b"))
+            #expect(preparation?.node.unit == (isRestored ? "b.service" : nil))
+        }
+    }
 }

@@ -21,7 +21,7 @@ struct NodeEvidence {
     private let storageProblem: String?
     private let standbys: [StandbyCopy]
     /// The link of this node, as it is or as it will be restored.
-    private let link: NodeLink?
+    let link: NodeLink?
     private let options: NodeRecoveryOptions
     private let session: Session
 
@@ -30,9 +30,9 @@ struct NodeEvidence {
         let node: NodeMembers = NodeMembers(on: machine)
         let selector: String? =
             command.node.member ?? Self.selector(for: command, among: node, on: machine, in: session)
-        // A link of another member of this machine would lead to the backups of another cluster.
         let reading: Result<NodeDescription?, NodeFailure> = try node.target(selector)
         let chosen: NodeDescription? = node.hasSeveral ? try? reading.get() : nil
+        // A link of another member of this machine would lead to the backups of another cluster.
         func ownLink(in files: NodeFiles) -> NodeLink? {
             guard let chosen else { return command.link(in: files) }
             let own: [NodeLink] = NodeLink.all(in: files).filter {
@@ -122,8 +122,12 @@ struct NodeEvidence {
         -> NodePreparation
     {
         let sets: [NodeFileSet] = storage?.sets ?? []
+        // The files of a node with several members also have the links of other clusters.
+        let links: [NodeLink] = sets.flatMap { NodeLink.all(in: .saved($0, at: "")) }.filter {
+            $0.cluster == storage?.plan.backup.cluster.name && $0.namespace == storage?.plan.backup.cluster.namespace
+        }
         return try NodePreparation(
-            on: machine, sets: sets, linked: sets.flatMap { NodeLink.all(in: .saved($0, at: "")) }.flatMap(\.members),
+            on: machine, sets: sets, linked: links.flatMap(\.members),
             version: storage?.plan.backup.etcdVersion,
             NodePreparation.Wish(member: options.member, address: options.address, files: options.files))
     }

@@ -74,7 +74,7 @@ struct RecoveryEnding {
         if plan.replacesStoredHistory(facts) { try await beginHistory() }
         var isSynced: Bool = false
         // A recovery needs no controller, and the timer repeats the sync.
-        if var link = command.link(in: starter.machine) {
+        if var link = evidence.link.flatMap({ try? NodeLink.read($0.path, in: starter.machine) }) {
             link.lineage = facts.lineage(of: group.cluster).map(\.text)
             try link.save()
             isSynced = (try? await link.resume(in: session)) != nil
