@@ -58,7 +58,7 @@ private struct NodeScenario: Scenario {
             site.record()
             (site.answersNodes, site.isBusy) = (life.chance(40), life.chance(50))
             life.note("night \(night)")
-            if life.chance(20) { cutOff() }
+            if life.chance(30) { cutOff() }
             for _ in 1...life.draw(1...3) {
                 strike(life.pick(Fault.allCases + [.partition, .majorityOff]) ?? .off)
                 pass()
@@ -79,7 +79,7 @@ private struct NodeScenario: Scenario {
         site.settle()
         site.write(percent: 100)
         (administrator.isRash, administrator.isDisturbed) = (true, false)
-        administrator.repair(node, distraction: distract)
+        administrator.repair(node, distraction: !isNetwork || life.chance(25) ? distract : nil)
     }
 
     private func pass() {

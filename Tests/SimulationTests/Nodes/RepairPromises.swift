@@ -22,7 +22,8 @@ final class RepairPromises {
         life.require(
             late?.isEmpty != false, .writesKept,
             "\(run.node.name) founds a cluster without writes that the storage has got since the plan")
-        guard let serving = site.observed, !serving.writes(notIn: kept).isEmpty else { return }
+        // A majority that keeps serving takes writes which the new cluster never gets.
+        guard let serving = site.observed else { return }
         let isInLog =
             site.isBusy && serving.cluster == run.facts.stored?.cluster && !site.hasGoneBack(serving)
             && !run.facts.groups.contains { $0.cluster == serving.cluster }
