@@ -198,7 +198,7 @@ struct NodeEvidence {
     func look(hasFailedToStart: Bool) async throws -> NodeFacts {
         var facts: NodeFacts = try await lookOnce()
         if NodeChoice(facts, wishes).group == nil, let storage, storage.members.isEmpty,
-            wishes.replaces || facts.disk.reach ?? 0 < storage.plan.revision
+            wishes.replaces || !RevisionOrder(of: facts.disk.reach, to: storage.plan.revision).hasReached
         {
             // Only the database in the backup has all members for certain.
             _ = try await storage.fetch()
@@ -256,6 +256,11 @@ struct NodeEvidence {
                 cluster: ClusterID(text: $0.clusterID) ?? 0, member: $0.member,
                 isOwn: $0.peerURLs == node.member.peerURLs,
                 sourceRevision: $0.sourceRevision)
+        }
+        if let started = controller?.startedCluster(seenBy: node.member),
+            !facts.successors.contains(where: { $0.cluster == started.cluster })
+        {
+            facts.successors.append(started)
         }
         // A record leaves a cluster for one that was restored from it, or else by a person's choice.
         let followed: [ClusterID] = facts.recorded.map(facts.lineage) ?? []

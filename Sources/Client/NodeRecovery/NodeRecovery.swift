@@ -153,7 +153,7 @@ struct NodeRecovery {
         var run: RepairRun = RepairRun(
             plan, facts, preparation: preparation, starter: starter, survey: evidence.nodeSurvey,
             storage: evidence.storage,
-            revisionBump: command.revisionBump)
+            revisionBump: command.revisionBump, announce: { try await claim($0) })
         do {
             try await run.rehearse()
         } catch  where !Task.isCancelled {
@@ -225,6 +225,17 @@ struct NodeRecovery {
             proof: proof, members: group.members, peer: access, recover: text(facts).elsewhere)
         if let lines = result.lines(isWithdrawn: isWithdrawn) { throw CommandFailure(lines) }
         return proof
+    }
+
+    /// Two survivors whose etcds are stopped do not see each other, so each notes its cluster wherever the other may look.
+    private func claim(_ note: RecoveryNote) async throws {
+        do {
+            try await evidence.controller?.claim(note)
+        } catch let error as APIError {
+            try session.warnOnce(
+                "the controller takes no note of this recovery, so repair no other node now (\(error))")
+        }
+        try await evidence.storage?.claim(note)
     }
 
     /// What a plan does to the services that depend on etcd.

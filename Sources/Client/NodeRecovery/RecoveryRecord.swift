@@ -1,3 +1,4 @@
+import Archive
 import Diagnosis
 import Etcd
 import Inspectors
@@ -8,6 +9,9 @@ import Transport
 struct RecoveryRecord {
     let connection: Connection
     let record: EtcdCluster
+
+    /// The annotation with the ID of a new cluster and the name of its first member, until the record follows a cluster.
+    static let startedClusterKey: String = "lodestone.dev/started-cluster"
 
     init(of cluster: String, _ connection: Connection) async throws {
         self.connection = connection
@@ -67,6 +71,31 @@ struct RecoveryRecord {
                 \.clientURLs.first)
     }
 
+    /// The cluster that a node has begun to start, and that the record does not follow yet.
+    func startedCluster(seenBy own: EtcdMember) -> NodeFacts.Successor? {
+        let words: [Substring] =
+            record.metadata.annotations[Self.startedClusterKey]?.split(separator: " ", maxSplits: 1) ?? []
+        guard words.count == 2, let cluster = ClusterID(text: String(words[0])) else { return nil }
+        return NodeFacts.Successor(cluster: cluster, member: String(words[1]).inert, isOwn: words[1] == own.name)
+    }
+
+    /// Notes a new cluster before it starts; of two nodes, the controller takes only the first.
+    ///
+    /// - Throws: `CommandFailure` if another node has noted or started one since this record was read.
+    func claim(_ note: RecoveryNote) async throws {
+        let key: String = Self.startedClusterKey
+        _ = try await connection.client.change(query) { (now: inout EtcdCluster) in
+            guard now.metadata.annotations[key] == record.metadata.annotations[key],
+                now.wantedClusterID == record.wantedClusterID
+            else {
+                throw CommandFailure(
+                    "another node is starting the cluster too; when it has ended, run the command again, so that \(note.member.inert) joins it"
+                )
+            }
+            now.metadata.annotations[key] = "\(note.clusterID) \(note.member)"
+        }
+    }
+
     /// Lets the backups begin a new incarnation, unless they have left the given one already.
     func beginHistory(after incarnation: String) async throws {
         _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
@@ -90,11 +119,12 @@ struct RecoveryRecord {
             )
         }
         guard
-            isNew
+            isNew || record.metadata.annotations[Self.startedClusterKey] != nil
                 || Self.endpoints(record.spec.endpoints, former: members + moved, present: group.members)
                     != record.spec.endpoints
         else { return false }
         _ = try await connection.client.change(query) { (record: inout EtcdCluster) in
+            record.metadata.annotations[Self.startedClusterKey] = nil
             if isNew { record.metadata.annotations[EtcdCluster.acceptedClusterID] = group.cluster.text }
             guard record.spec.endpointMap.isEmpty else { return }
             record.spec.endpoints = Self.endpoints(

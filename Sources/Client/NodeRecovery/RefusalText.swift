@@ -107,7 +107,7 @@ struct RefusalText {
                 "enough members answer for a majority, but they have no leader; check the network and the peer certificates between them, and their disks"
         case .newerPeer(let peer)
         where facts.ownSighting == nil && facts.disk.isWhole && !wishes.replaces
-            && facts.disk.reach ?? 0 > peer.revision ?? .max:
+            && RevisionOrder(of: facts.disk.reach, to: peer.revision) == .ahead:
             return
                 "\(peer.member.label) has a newer database, but the write-ahead log of this node may reach further; start etcd here, and run the command again"
         case .newerPeer(let peer):

@@ -137,7 +137,9 @@ struct MembershipCauses {
             RevisionOrder(of: $0.revision, to: facts.ownSighting?.revision) == .ahead
         }
         let isAlone: Bool = node.group?.sightings.count ?? 0 <= 1
-        let hasOnlyKeys: Bool = facts.ownSighting?.revision ?? 1 > 1 && apart.allSatisfy { $0.revision == 1 }
+        let hasOnlyKeys: Bool = apart.allSatisfy {
+            $0.revision == 1 && RevisionOrder(of: facts.ownSighting?.revision, to: $0.revision) == .ahead
+        }
         guard !node.serves || isOutnumbered && !hasOnlyKeys || isAlone && isBehind else {
             return NodeCause(
                 Finding(

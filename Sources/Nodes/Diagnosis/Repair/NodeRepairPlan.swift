@@ -19,7 +19,7 @@ package enum RepairStep: Sendable, Equatable {
     case addLearner
     /// Builds the data of a new cluster beside the present one.
     case build(fromDisk: Bool)
-    /// Notes the new cluster in the storage, unless another node has noted one.
+    /// Notes the new cluster in the record and in the storage, unless another node has noted one.
     case claim
     /// Renames the former data, and puts the built one in its place.
     case setAside

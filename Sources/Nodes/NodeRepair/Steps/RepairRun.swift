@@ -1,4 +1,4 @@
-import Archive
+package import Archive
 package import Diagnosis
 import Etcd
 package import Inspectors
@@ -28,6 +28,8 @@ package struct RepairRun {
     private let survey: NodeSurvey
     private let storage: (any RepairStorage)?
     private let revisionBump: Int?
+    /// Notes a new cluster before it starts, and fails if another node has noted one since the plan was made.
+    private let announce: (RecoveryNote) async throws -> Void
     private var heldData: HeldData?
     private var founded: ClusterFounding.Result?
 
@@ -37,7 +39,7 @@ package struct RepairRun {
     package init(
         _ plan: NodeRepairPlan, _ facts: NodeFacts, preparation: NodePreparation, starter: MemberStarter,
         survey: NodeSurvey,
-        storage: (any RepairStorage)?, revisionBump: Int?
+        storage: (any RepairStorage)?, revisionBump: Int?, announce: @escaping (RecoveryNote) async throws -> Void
     ) {
         self.plan = plan
         self.facts = facts
@@ -46,6 +48,7 @@ package struct RepairRun {
         self.survey = survey
         self.storage = storage
         self.revisionBump = revisionBump
+        self.announce = announce
     }
 
     /// Tries what can be tried while etcd runs: the edits of its files, and reading the backup.
@@ -191,7 +194,7 @@ package struct RepairRun {
         guard let founded else { return }
         var note: RecoveryNote = RecoveryNote(of: facts.own, in: founded.cluster, at: founded.revisions.raised)
         note.sourceRevision = founded.revisions.source
-        try await storage?.claim(note)
+        try await announce(note)
     }
 
     private mutating func setAside() async throws {

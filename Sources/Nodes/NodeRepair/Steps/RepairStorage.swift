@@ -13,8 +13,6 @@ package protocol RepairStorage {
     func fetch() async throws -> (path: String, summary: DatabaseSummary)
     /// Writes the database of the newest backup without the change log, so that it has its own raft index.
     func fetchBackup(to path: String) async throws
-    /// Notes a new cluster before it starts, and fails if another node has noted one since the plan was made.
-    func claim(_ note: RecoveryNote) async throws
     /// Stores which clusters no longer count.
     func store(chosen: ClusterID, abandoned: Set<ClusterID>) async throws
 }
