@@ -34,7 +34,7 @@ package struct EtcdLastWords: Sendable {
         EtcdLastWords(.oldLog, "unmarshal should never fail*cannot parse invalid wire-format data"),
         EtcdLastWords(
             .invalidFlag, from: .warning, "flag provided but not defined", "for flag -", "failed to verify flags",
-            "error verifying flags", "conflicting environment variable is shadowed"),
+            "error verifying flags", "conflicting environment variable*is shadowed"),
         EtcdLastWords(.portInUse, "bind: address already in use"),
         EtcdLastWords(.inconsistentData, "found data inconsistency with peers"),
         EtcdLastWords(.diskFull, "no space left on device", "disk quota exceeded"),

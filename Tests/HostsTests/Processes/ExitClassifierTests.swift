@@ -54,6 +54,9 @@ struct ExitClassifierTests {
             status: .code(2), log: ["flag provided but not defined: -foo", "Usage:", "  etcd [flags]"],
             reason: .invalidFlag, word: "-foo"),
         Case(
+            status: .code(1), log: [#"C | pkg/flags: conflicting environment variable "ETCD_NAME" is shadowed by"#],
+            reason: .invalidFlag, word: "ETCD_NAME"),
+        Case(
             status: .code(1), log: [entry("fatal", "discovery failed", "member 9a4f has already been bootstrapped")],
             reason: .alreadyBootstrapped, word: "bootstrapped"),
         Case(
