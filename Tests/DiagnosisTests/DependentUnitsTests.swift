@@ -46,10 +46,22 @@ struct DependentUnitsTests {
         #expect(stopped.steps(stopsEtcd: false).count == expected.count)
     }
 
+    @Test("A socket starts before its service")
+    func sockets() {
+        let units = read(
+            [
+                UnitState("etcd", .starting, triggers: ["x.socket"]),
+                UnitState("pool", .stopped, triggers: ["y.socket"]),
+            ],
+            interrupted: ["pool", "x.socket", "y.socket"].map { InterruptedUnit($0, lastStart: nil) })
+        #expect(units.dueBeforeEtcd == ["x.socket"] && units.due == ["x.socket", "y.socket", "pool"])
+    }
+
     @Test(
         "A start has failed if the unit has failed, or was never started",
         arguments: [
             (.running, 9, false), (.starting, 5, false), (.stopped, 9, false), (.stopped, 5, true), (.failed, 9, true),
+            (.stopped, 0, true),
         ] as [(UnitState.Activity, UInt64, Bool)])
     func failures(activity: UnitState.Activity, lastStart: UInt64, hasFailed: Bool) {
         let (etcd, note) = (UnitState("etcd", .running), [InterruptedUnit("database", lastStart: 5)])

@@ -1,4 +1,3 @@
-import Diagnosis
 import NodeReading
 import System
 import TestSupport
@@ -20,7 +19,7 @@ struct StartBlockTests {
             let text = try #require(readTextFile(file))
             let asserted = String(try #require(text.split(separator: "=!").last).dropLast())
             #expect(File.isSame(asserted, file))
-            #expect(throws: NodeFailure.self) { _ = try StartBlock(of: "etcd.service", on: machine) }
+            #expect(throws: StartBlock.Taken.self) { _ = try StartBlock(of: "etcd.service", on: machine) }
             #expect(try EtcdUnit(files: machine).paths() == [unit])
             withExtendedLifetime(block) {}
             block = nil

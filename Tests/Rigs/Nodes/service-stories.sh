@@ -64,9 +64,10 @@ end_recover() { # N SIGNAL EXIT-CODE
 
 story_blocked_starts() {
     local name
-    add_dependants 3
     write_unit 3 etcd.timer '[Timer]' OnActiveSec=0 AccuracySec=1ms
     write_unit 3 etcd.socket '[Socket]' ListenStream=127.0.0.1:2390
+    on 3 sh -c 'systemctl stop etcd && systemctl start etcd.socket etcd'
+    add_dependants 3
     suspend_recover 3 --replace
     for name in "${dependants[@]}"; do shows "Stop $name.service" cat said; done
     equal "other services in the plan" "$(grep -E '(idle|wants|beyond).service' said)" ''
@@ -74,14 +75,15 @@ story_blocked_starts() {
     equal "the states of the other services" "$(states 3 wants beyond)" active
     shows 'Assertion failed' eval '! on 3 systemctl start etcd'
     on 3 systemctl restart wants
-    on 3 systemctl start etcd.timer etcd.socket
+    on 3 systemctl start etcd.timer
     on 3 bash -c ': </dev/tcp/127.0.0.1/2390'
     eventually shows failed states 3 etcd.socket
     on 3 systemctl stop etcd.timer
-    rm cp3/etc/systemd/system/etcd.{timer,socket}
     equal "the processes of etcd" "$(on 3 pgrep -x etcd)" ''
     end_recover 3 CONT 0
     has_resumed 3
+    equal "the state of the socket" "$(states 3 etcd.socket)" active
+    on 3 systemctl stop etcd.socket
 }
 
 story_killed_block() {

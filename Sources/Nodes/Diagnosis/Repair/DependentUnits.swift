@@ -90,7 +90,14 @@ package struct DependentUnits: Sendable, Equatable {
     }
 
     /// The units to start now; while etcd is stopped, their start would start it too.
-    package var due: [String] { etcd.isWanted ? owed : [] }
+    ///
+    /// Triggers come first, because systemd opens no socket whose service runs.
+    package var due: [String] {
+        etcd.isWanted ? owed.filter(triggers.contains) + owed.filter { !triggers.contains($0) } : []
+    }
+
+    /// The triggers of etcd to start before it.
+    package var dueBeforeEtcd: [String] { owed.filter { states[unit]?.triggers.contains($0) == true } }
 
     /// The units to note before a stop of etcd.
     ///
@@ -114,7 +121,8 @@ package struct DependentUnits: Sendable, Equatable {
         due.filter { name in
             guard let state = later.states[name] else { return true }
             // A service of the type oneshot has started and ended.
-            return state.activity == .failed || state.activity == .stopped && state.lastStart == states[name]?.lastStart
+            let hasRun: Bool = state.lastStart != 0 && state.lastStart != states[name]?.lastStart
+            return state.activity == .failed || state.activity == .stopped && !hasRun
         }
     }
 
@@ -130,5 +138,7 @@ package struct DependentUnits: Sendable, Equatable {
         return found.sorted()
     }
 
-    private var triggers: [String] { ([unit] + dependants).flatMap { states[$0]?.triggers ?? [] } }
+    private var triggers: [String] {
+        ([unit] + dependants + interrupted.map(\.name)).flatMap { states[$0]?.triggers ?? [] }
+    }
 }

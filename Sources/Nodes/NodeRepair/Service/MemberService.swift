@@ -112,6 +112,7 @@ package final class MemberService: Sendable {
     func start() async throws {
         startBlock.withLock { $0 = nil }
         try await systemctl.run("daemon-reload")
+        for name in try await dependants().dueBeforeEtcd { try await startAgain(name) }
         // A unit may have no failure, and no section [Install].
         try? await systemctl.run("reset-failed", unit)
         try? await systemctl.run("enable", unit)
@@ -144,13 +145,15 @@ package final class MemberService: Sendable {
         for name in units.owed where !units.due.contains(name) {
             try note("\(name) stays stopped until this command starts etcd again")
         }
-        for name in units.due {
-            try note("starting \(name) again")
-            // `awaitStart` finds a unit that did not start.
-            try? await systemctl.run("reset-failed", name)
-            try? await systemctl.run("start", "--no-block", name)
-        }
+        for name in units.due { try await startAgain(name) }
         return units
+    }
+
+    /// `awaitStart` finds a unit that did not start.
+    private func startAgain(_ name: String) async throws {
+        try note("starting \(name) again")
+        try? await systemctl.run("reset-failed", name)
+        try? await systemctl.run("start", "--no-block", name)
     }
 
     /// The note stays until etcd has started, because the jobs of its dependants end if it fails.

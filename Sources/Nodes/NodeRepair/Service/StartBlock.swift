@@ -1,6 +1,4 @@
-import Diagnosis
 import Glibc
-import Model
 import NodeReading
 import System
 
@@ -10,6 +8,13 @@ import System
 /// process, so the file of a killed command has no effect. A mask would outlive the command. After a mere condition,
 /// `systemctl start` would report success.
 final class StartBlock: Sendable {
+    /// Another command blocks the unit; this is no `NodeFailure`, which would count as a failed start of etcd.
+    struct Taken: Error, CustomStringConvertible {
+        let unit: String
+
+        var description: String { "another repair or restore has stopped \(unit); wait until it has ended" }
+    }
+
     private let file: String
     /// The directory of the drop-in.
     private let lock: FileLock
@@ -20,7 +25,7 @@ final class StartBlock: Sendable {
 
     /// Writes the drop-in, which applies after the next `systemctl daemon-reload`.
     ///
-    /// - Throws: `NodeFailure` if another command blocks the unit; `FileError`.
+    /// - Throws: `Taken`; `FileError`.
     init(of unit: String, on machine: NodeFiles) throws {
         let path: String = Self.file(of: unit, on: machine)
         let directory: String = File.parent(path)
@@ -32,7 +37,7 @@ final class StartBlock: Sendable {
             held = try FileLock(directory, flags: O_RDONLY | O_DIRECTORY)
         } catch {
             guard error.code == EWOULDBLOCK else { throw FileError(directory, errno: error.code) }
-            throw NodeFailure("another repair or restore has stopped \(unit); wait until it has ended")
+            throw Taken(unit: unit)
         }
         let text: String = """
             # Lodestone replaces the data of etcd. This file has no effect after that command has ended.
