@@ -1,4 +1,5 @@
 import Model
+import Synchronization
 package import Transport
 
 extension Endpoint {
@@ -20,7 +21,7 @@ extension Endpoint {
     package var namesNoMachine: Bool { isOnLoopback || isWildcard }
 
     /// The same for a URL; false if it is not valid.
-    package static func namesNoMachine(url: String) -> Bool { (try? Endpoint(url: url).namesNoMachine) ?? false }
+    package static func namesNoMachine(url: String) -> Bool { parse(url)?.namesNoMachine ?? false }
 
     /// This URL with the host of another one.
     package func url(onMachineOf other: Endpoint) -> String {
@@ -28,5 +29,16 @@ extension Endpoint {
     }
 
     /// The URLs in one spelling, each once; invalid ones are left out.
-    package static func urls(_ texts: [String]) -> [String] { texts.compactMap { try? Endpoint(url: $0).url }.distinct }
+    package static func urls(_ texts: [String]) -> [String] { texts.compactMap { parse($0)?.url }.distinct }
+
+    /// One decision compares the few URLs of a cluster thousands of times, so each is parsed only once.
+    private static let parsed: Mutex<[String: (url: String, namesNoMachine: Bool)]> = Mutex([:])
+
+    private static func parse(_ text: String) -> (url: String, namesNoMachine: Bool)? {
+        if let known = parsed.withLock({ $0[text] }) { return known }
+        guard let endpoint = try? Endpoint(url: text) else { return nil }
+        let result: (url: String, namesNoMachine: Bool) = (endpoint.url, endpoint.namesNoMachine)
+        parsed.withLock { $0[text] = result }
+        return result
+    }
 }

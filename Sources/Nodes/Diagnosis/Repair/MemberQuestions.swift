@@ -145,6 +145,7 @@ struct MemberQuestions {
     /// The entries that do not answer, and that the user has named as lost or whose nodes now run in another cluster.
     private var gone: [EtcdMember] {
         let former: [EtcdMember] = former
+        let alive: [EtcdMember] = alive
         return group.members.filter { member in
             let hasLeft: Bool = wishes.isGone(member) || peers.contains { $0.member.hasAddress(of: member) }
             return !former.contains(member) && !alive.contains(where: member.matches) && hasLeft
