@@ -23,11 +23,7 @@ package struct EtcdUnit {
         ]
 
     package init(files: NodeFiles, name: String = "etcd.service") {
-        self.init(
-            files: files, name: name,
-            answer: Self.ask(for: [name], in: files)?.flatMap { all in
-                all.first.map { .success($0) } ?? .failure(NodeFailure("systemd shows nothing about \(name.inert)"))
-            })
+        self.init(files: files, name: name, answer: Self.ask(for: [name], in: files)?.map { $0[0] })
     }
 
     private init(files: NodeFiles, name: String, answer: Result<Shown, NodeFailure>?) {
@@ -195,9 +191,9 @@ package struct EtcdUnit {
         guard let systemd = files.systemd, !units.isEmpty else { return nil }
         do {
             let environment: [String: String] = try systemd.environment()
-            return .success(
-                try systemd.properties(properties, ofAll: units).map { Shown(properties: $0, environment: environment) }
-            )
+            let all: [Systemd.Properties] = try systemd.properties(properties, ofAll: units)
+            // systemd shows a unit even if it does not exist. An empty answer is that of no systemd, so the files count.
+            return all.isEmpty ? nil : .success(all.map { Shown(properties: $0, environment: environment) })
         } catch {
             return .failure(error)
         }
