@@ -72,6 +72,9 @@ struct NodeCheck {
         let derived: [String] = (facts.ownGroup?.sightings ?? []).compactMap { seen in
             seen.servingURL.flatMap { seen.isOnlyLocal || seen.member.clientURLs.contains($0) ? nil : $0 }
         }
+        if let own = facts.ownSighting, own.members.count == 1, let url = own.servingURL, derived.contains(url) {
+            target.endpointMap.merge(own.member.clientURLs.map { ($0, url) }) { given, _ in given }
+        }
         target.endpoints = (derived + target.endpoints).distinct
         return target
     }

@@ -101,7 +101,12 @@ struct RefusalText {
                 "the other members have no majority without \(name); first run \(elsewhere) on the nodes that do not serve"
         case .nameInUse(let twin):
             return
-                "the member \(name) runs at \(twin.peerURLs.listed); stop it there, or give this node another name with --member"
+                "the member \(name) runs at \(twin.peerAddresses.listed); stop it there, or give this node another name with --member"
+        case .noLeader where facts.peers.contains(where: { $0.closedClientURL != nil }):
+            let closed: [PeerSighting] = facts.peers.filter { $0.closedClientURL != nil }
+            return "\(closed.map(\.member.label).listed) may serve, but this machine does not reach "
+                + "\(closed.compactMap(\.closedClientURL).listed.inert); name a client URL that it reaches with --join URL\n"
+                + "if there is none, add such a URL to --listen-client-urls of a serving member, or open the firewall"
         case .noLeader:
             return
                 "enough members answer for a majority, but they have no leader; check the network and the peer certificates between them, and their disks"

@@ -62,17 +62,23 @@ package struct PeerSurvey: Sendable {
         own = node.member
         let urls: MemberURLs = MemberURLs(flags: node.flags)
         isEncrypted = !urls.advertisedClient.isEmpty && urls.advertisedClient.allSatisfy { $0.scheme == .https }
+        let advertised: [Endpoint] = EtcdMember(peerURLs: own.peerURLs, clientURLs: urls.advertisedClient.map(\.url))
+            .clientAddresses(isHere: true).compactMap { try? Endpoint(url: $0) }
         local.peer = reach(urls.listenPeer, advertisedAs: urls.advertisedPeer)
-        local.client = reach(urls.listenClient, advertisedAs: urls.advertisedClient)
+        local.client = reach(urls.listenClient, advertisedAs: advertised)
     }
 
     /// The URLs at which the member of this node may answer clients, the advertised ones first.
-    package func clientURLs(of own: EtcdMember) -> [String] { (own.clientURLs + local.client).distinct }
+    package func clientURLs(of own: EtcdMember) -> [String] {
+        (own.clientAddresses(isHere: true) + local.client).distinct
+    }
 
     private mutating func reach(_ listening: [Endpoint], advertisedAs advertised: [Endpoint]) -> [String] {
         listening.map { own in
             let url: String = own.isWildcard ? "\(own.scheme.rawValue)://127.0.0.1:\(own.port)" : own.url
-            if !advertised.contains(where: { $0.url == url }) { serverNames[url] = advertised.first?.host }
+            if !advertised.contains(where: { $0.url == url }) {
+                serverNames[url] = advertised.first { !$0.isWildcard }?.host
+            }
             return url
         }
     }

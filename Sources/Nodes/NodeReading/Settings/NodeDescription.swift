@@ -147,7 +147,9 @@ extension NodeDescription {
         func urls(_ flag: String) -> [String] { Self.list(flags[flag]) }
         // k3s leaves the advertised URLs out on nodes that have joined. Its last address to listen on is the node's.
         let listening = urls("listen-client-urls").suffix(1).map { $0.replacing("://0.0.0.0:", with: "://127.0.0.1:") }
-        let advertised = urls("advertise-client-urls")
+        let advertised: [String] = EtcdMember(
+            peerURLs: urls("initial-advertise-peer-urls"), clientURLs: urls("advertise-client-urls")
+        ).clientAddresses(isHere: true)
         self.init(file: file, endpoints: advertised.isEmpty ? listening : advertised)
         name = flags["name"]
         dataDirectory = flags["data-dir"].map(path)
