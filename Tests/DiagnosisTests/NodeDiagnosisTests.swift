@@ -287,6 +287,18 @@ struct NodeDiagnosisTests {
         #expect(found.obstacles.map(\.code) == (found.needsNewData ? [] : [.memberEnds]))
     }
 
+    @Test("A founder whose name is not in --initial-cluster has lost no data", arguments: [true, false])
+    func wrongName(othersServe: Bool) {
+        let found = diagnosis {
+            $0.end(.notInInitialCluster)
+            $0.facts.own.id = .noMember
+            $0.facts.disk = .init()
+            $0.list { $0[0].clientURLs = [] }
+            if !othersServe { $0.silence(1, 2) }
+        }
+        #expect(found.findings.map(\.code) == [othersServe ? .memberNeverStarted : .memberEnds])
+    }
+
     @Test("A failed start without a log proves no damage")
     func failedInSilence() {
         let found = diagnosis {
