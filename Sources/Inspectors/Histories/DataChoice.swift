@@ -6,6 +6,7 @@
 ///
 /// - A *write* is one revision.
 /// - A *copy* is data that is left: the disk of a member, a serving cluster, the newest state in a storage, or a standby.
+///   A disk that cannot be read is no copy, but its files are kept.
 /// - A *history* is one sequence of writes. Raft gives each member a beginning of one history. A restore, a forced
 ///   cluster, an older disk or the log of an isolated leader can *fork* it, also under the same cluster ID.
 /// - The *own writes* of a copy are those that the other copy lacks (`OwnWrites`).

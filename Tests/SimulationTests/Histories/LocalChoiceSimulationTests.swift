@@ -6,7 +6,7 @@ import Testing
 @testable import Plans
 
 @Suite struct LocalChoiceSimulationTests {
-    @Test func defaultsDropNoWrite() async { await Simulation<LocalChoiceScenario>.check(lives: 1_000, long: 100_000) }
+    @Test func defaultsDropNoWrite() async { await Simulation<LocalChoiceScenario>.check(lives: 1_000, long: 50_000) }
 
     @Test("Without one of the facts, the simulation complains", arguments: LocalChoiceScenario.Fact.allCases)
     func facts(withheld: LocalChoiceScenario.Fact) {

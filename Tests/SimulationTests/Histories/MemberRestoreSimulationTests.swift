@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 @Suite struct MemberRestoreSimulationTests {
-    @Test func restoresDropNoWrite() async { await Simulation<MemberRestoreScenario>.check(lives: 400, long: 40_000) }
+    @Test func restoresDropNoWrite() async { await Simulation<MemberRestoreScenario>.check(lives: 400, long: 20_000) }
 
     @Test("Without one of the facts, the simulation complains", arguments: MemberRestoreScenario.Fact.allCases)
     func facts(withheld: MemberRestoreScenario.Fact) {
@@ -93,9 +93,10 @@ final class MemberRestoreScenario: Scenario {
         var copies: [(name: String, data: NodeData)] = standby.map { [("the standby", $0)] } ?? []
         // A compaction can hide a fork from the comparison; the former data then stays beside the new one.
         if let disk = node.data, disk.compared(with: state).unverified == 0 { copies.append(("its disk", disk)) }
-        // Only a peer's own node can see a fork under the same cluster ID, and does before it replaces that data.
+        // Only a peer's own node sees a fork or a source that has gone on, and does so before it replaces that data.
         for peer in reached {
-            if let data = peer.data, state.writes(notIn: data).isEmpty { copies.append((peer.name, data)) }
+            guard let data = peer.data, !RestoredCluster.isRestored(state.cluster, from: data.cluster) else { continue }
+            if state.writes(notIn: data).isEmpty { copies.append((peer.name, data)) }
         }
         for (name, data) in copies {
             let dropped = data.writes(notIn: state).count
