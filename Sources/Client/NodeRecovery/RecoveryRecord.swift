@@ -31,8 +31,14 @@ struct RecoveryRecord {
         RecordQuery(EtcdCluster.kind, namespace: connection.namespace, name: record.metadata.name)
     }
 
+    /// A repair on a node needs no controller, so one that fails now causes only a warning.
     func standbys(in session: Session) async throws -> [StandbyCopy] {
-        StandbyCopy.all(of: record, among: try await NewerCopies.migrations(connection, in: session))
+        do {
+            return StandbyCopy.all(of: record, among: try await NewerCopies.migrations(connection, in: session))
+        } catch let error as APIError where !Task.isCancelled {
+            try session.warnOnce("it is unknown whether a standby has newer data (\(error))")
+            return []
+        }
     }
 
     /// The part of the command that watches this record.

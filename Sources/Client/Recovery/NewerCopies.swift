@@ -19,16 +19,13 @@ enum NewerCopies {
         return !all.isEmpty
     }
 
-    /// The migrations of the namespace; if they cannot be read, the user gets a warning instead.
+    /// The migrations of the namespace; a user who lacks the right to read them gets a warning instead.
     static func migrations(_ connection: Connection, in session: Session) async throws -> [EtcdMigration] {
         let query: RecordQuery = RecordQuery(EtcdMigration.kind, namespace: connection.namespace)
         do {
             return try await connection.client.list(query).items.map(EtcdMigration.init(answer:))
         } catch let error as APIError where error.isForbidden {
             try session.warnOnce("you may not list migrations, so it is unknown whether a standby has newer data")
-            return []
-        } catch let error as APIError where !Task.isCancelled {
-            try session.warnOnce("it is unknown whether a standby has newer data (\(error))")
             return []
         }
     }
