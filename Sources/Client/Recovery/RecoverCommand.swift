@@ -147,7 +147,7 @@ struct RecoverCommand: Command {
         if found.record.spec.provider == .imported {
             // Without an option that only a repair takes, this is the last step of `restore member`.
             let urls: [String] = found.members.flatMap(\.clientURLs) + found.record.spec.endpoints
-            if isApproved || isDryRun, own.contains(where: { $0.isReached(at: urls) }) {
+            if isApproved || isDryRun, own.count(where: { $0.isReached(at: urls) }) == 1 {
                 return try await NodeRecovery.run(self, in: session)
             }
             return try await ImportedRecovery(command: self, connection: connection, session: session).run()
