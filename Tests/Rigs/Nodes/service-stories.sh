@@ -155,6 +155,7 @@ story_second_etcd() {
     shows MemberDataLost eval '! on 3 lodestone check'
     shows '--member' eval '! try_recover 3'
     undisturbed 1 2 recover 3 --member etcd3
+    equal "advice about the data of the other member" "$(grep etcd-events said)" ''
     keeps_damaged_data 3
     equal "the process of the other member" "$(on 3 systemctl show --property MainPID etcd-events)" "$events"
     on 3 systemctl disable --quiet --now etcd-events
