@@ -82,10 +82,11 @@ struct MembershipCauses {
         if disk.identity == nil,
             let added = node.listed.first(where: { !$0.hasStarted && $0.hasAddress(of: facts.own) })
         {
+            let isMisnamed: Bool = !added.name.isEmpty && added.name != facts.own.name
             return node.cause(
                 .memberNeverStarted, .critical,
                 "this node \(added.name.isEmpty ? "was added as" : "is the") member \(added.label), and has never started"
-                    + node.lastWords,
+                    + (isMisnamed ? "; its settings name it \(node.name)" : "") + node.lastWords,
                 remedy: "Run \(node.recover()); it gives etcd the present list of members.", .newData)
         }
         if disk.identity == nil, let group = node.group,
