@@ -54,6 +54,13 @@ extension EtcdMigration {
         status.freezeTime != nil && (spec.cutover.freeze == .alarm || !status.freezeTag.isEmpty)
     }
 
+    /// Whether this cluster must reject writes, because its clients move or have moved to the destination.
+    package func holdsFrozen(_ cluster: EtcdCluster) -> Bool {
+        // A completed migration may have frozen an earlier cluster of the same name.
+        spec.sourceRef.name == cluster.metadata.name && ["", cluster.status.clusterID].contains(status.sourceClusterID)
+            && (status.phase == .cutOver || isSourceFrozen)
+    }
+
     /// Whether the migration is to freeze the source: during a cut-over, and at the end of the way back.
     package var wantsFreeze: Bool {
         guard status.freezeTime != nil else { return false }

@@ -61,6 +61,14 @@ package enum SetBack {
             return ChangeRefusal(
                 reason: "ChangeRunning", description: "the members are being changed; try again when that has ended")
         }
+        // The new members would have no freeze, and both clusters would take writes.
+        if let migration = facts.migrations.first(where: { $0.holdsFrozen(cluster) }) {
+            return ChangeRefusal(
+                reason: "SourceFrozen",
+                description:
+                    "etcdmigration/\(migration.metadata.name) has frozen the cluster, and its clients belong to "
+                    + "\(migration.spec.destinationRef.name); restore the earlier state into a new cluster instead")
+        }
         guard let migration = facts.migrations.first(where: { $0.depends(on: cluster) }) else { return nil }
         let deletion: ShellCommand = migration.metadata.command("delete em \(migration.metadata.name)")
         return ChangeRefusal(

@@ -64,6 +64,18 @@ struct SetBackTests {
         #expect(SetBack.refusal(of: Self.requested, facts)?.reason == (phase.isOver ? nil : "MigrationRunning"))
     }
 
+    @Test("The source of a completed migration stays frozen", arguments: [("c1", true), ("earlier", false)])
+    func frozenSource(sourceID: String, isRefused: Bool) {
+        var migration = EtcdMigration()
+        migration.spec.sourceRef.name = "orders"
+        migration.spec.cutover.freeze = .alarm
+        migration.status.phase = .completed
+        migration.status.sourceClusterID = sourceID
+        migration.status.freezeTime = Self.now
+        let facts = SetBack.Facts(present: Self.backup, migrations: [migration], silentHosts: [])
+        #expect(SetBack.refusal(of: Self.requested, facts)?.reason == (isRefused ? "SourceFrozen" : nil))
+    }
+
     private static var backup: EtcdBackup {
         var backup = EtcdBackup()
         backup.spec.clusterRef.name = "orders"

@@ -39,11 +39,7 @@ enum RestoreObstacle {
             if spec.destinationRef.name == cluster.metadata.name, !status.phase.isOver {
                 return "\(name) is the destination of \(title); restore the keys in its source, or after the cut-over"
             }
-            // A completed migration may have frozen an earlier cluster of the same name.
-            if spec.sourceRef.name == cluster.metadata.name,
-                ["", cluster.status.clusterID].contains(status.sourceClusterID),
-                status.phase == .cutOver || migration.isSourceFrozen
-            {
+            if migration.holdsFrozen(cluster) {
                 return "\(name) is frozen by \(title); its clients move to \(spec.destinationRef.name)"
             }
         }
