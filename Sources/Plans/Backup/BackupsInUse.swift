@@ -18,10 +18,11 @@ package struct BackupsInUse: Sendable {
                 else { return nil }
                 return other.status.restore?.cluster == nil ? other.spec.restore?.backup : other.status.restore?.backup
             })
-        // A restore that has not chosen its backup yet may name it by its record.
-        records = Set(
-            restores.filter { $0.metadata.namespace == cluster.metadata.namespace }
-                .compactMap { $0.spec.restore?.backupRef?.name })
+        // A restore that has not chosen its backup yet may name it by its record, and a recovery always does.
+        let named: [String] = restores.filter { $0.metadata.namespace == cluster.metadata.namespace }
+            .compactMap { $0.spec.restore?.backupRef?.name }
+        let approved: [String] = cluster.recoveredChoice.map { $0.isBackup ? [$0.name] : [] } ?? []
+        records = Set(named + approved)
     }
 
     /// Whether no restore has chosen a stored backup of the cluster.

@@ -32,6 +32,24 @@ struct BackupsInUseTests {
         #expect(!BackupsInUse(of: orders("life1"), by: [copy]).contains("any", record: "first"))
     }
 
+    @Test(
+        "The backup from which a cluster is recovered or set back is in use until the end",
+        arguments: [ClusterRecoveryStatus.Phase.recovering, .succeeded])
+    func recovery(phase: ClusterRecoveryStatus.Phase) {
+        var choice = RecoveryChoice()
+        choice.name = "first"
+        choice.isBackup = true
+        var recovery = ClusterRecoveryStatus()
+        recovery.phase = phase
+        recovery.choices = [choice]
+        recovery.approved = "first"
+        var cluster = orders("life1")
+        cluster.status.recovery = recovery
+        let inUse = BackupsInUse(of: cluster, by: [cluster])
+        #expect(inUse.contains("any", record: "first") == (phase == .recovering))
+        #expect(!inUse.contains("any", record: "second"))
+    }
+
     private func orders(_ incarnation: String) -> EtcdCluster {
         var cluster = EtcdCluster()
         cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
