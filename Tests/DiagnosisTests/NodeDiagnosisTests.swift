@@ -200,6 +200,40 @@ struct NodeDiagnosisTests {
         #expect(found.findings.map { $0.remedy.contains("WorkingDirectory=") } == [true])
     }
 
+    @Test("A node without data names what keeps new data away, or where its data is, before the loss")
+    func causesBesideLostData() {
+        func erased(_ spoil: (inout Node) -> Void) -> [String] {
+            diagnosis {
+                $0.end()
+                $0.facts.disk = .init()
+                spoil(&$0)
+            }.findings.map(\.code.rawValue)
+        }
+        let foreign = erased {
+            $0.silence(1, 2)
+            for index in 1...2 { $0.facts.sightings[index].hasUntrustedPeerPort = true }
+        }
+        #expect(foreign == ["CertificateUnfit", "MemberDataLost"])
+        let beside = erased {
+            $0.silence(1, 2)
+            $0.machine.otherData = ["/data.old": 100]
+        }
+        #expect(beside == ["DataDirectoryDiffers", "MemberDataLost"])
+        #expect(erased { $0.machine.otherData = ["/data.old": 100] } == ["MemberDataLost", "DataDirectoryDiffers"])
+    }
+
+    @Test(
+        "A log directory that is a mount point is an obstacle only for a new log",
+        arguments: [("/log/", false, true), ("/log/wal", false, false), ("/log", true, false)])
+    func mountedLog(directory: String, isWhole: Bool, isObstacle: Bool) {
+        let found = diagnosis {
+            $0.end()
+            $0.facts.disk.isWhole = isWhole
+            $0.machine.volumes.append(.init(directory: directory, mountPoint: "/log", available: .gibibytes(9)))
+        }
+        #expect(found.obstacles.map(\.code) == (isObstacle ? [.nodeDiskUnusable] : []))
+    }
+
     @Test("An unmounted disk is not lost data")
     func mount() {
         let found = causes {
@@ -404,6 +438,14 @@ struct NodeDiagnosisTests {
             causes {
                 add(&$0); $0.facts.sightings[0].demandsUser = true
             }[0].hasSuffix("--user root --password-file FILE"))
+        let besideSilent = causes {
+            add(&$0)
+            $0.silence(2)
+            $0.facts.sightings.append(PeerSighting(member: added))
+            for index in 0...1 { $0.facts.sightings[index].servingURL = nil }
+        }
+        #expect(
+            besideSilent == ["QuorumLost repair: lodestone check; recover --gone c,d", "MemberNeverStarted advice: "])
     }
 
     @Test("Members that only the database remembers are removed where etcd lists them")

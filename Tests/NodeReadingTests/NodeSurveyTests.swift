@@ -71,6 +71,22 @@ struct NodeSurveyTests {
         }
     }
 
+    @Test(
+        "The database of a first start that has failed is empty, and not damaged", arguments: RealEtcd.availableVersions
+    )
+    func failedFirstStart(version: RealEtcd.Version) async throws {
+        let directory = try TemporaryDirectory("unused", holdsMembers: false)
+        defer { withExtendedLifetime(directory) {} }
+        let (programs, url) = (try #require(version.directory), "http://127.0.0.1:0")
+        let flags = [
+            "data-dir": directory.path, "initial-cluster-state": "existing", "listen-peer-urls": url,
+            "listen-client-urls": url, "advertise-client-urls": url,
+        ]
+        let ended = try await ChildProcess.run("\(programs)/etcd", flags.map { "--\($0.key)=\($0.value)" })
+        try #require(ended.errors.contains("cannot fetch cluster info"))
+        #expect(NodeFacts.Disk(reading: MemberDisk(directory.path, logDirectory: nil)).text == "an empty database")
+    }
+
     @Test("A stopped member has whole data, and the process at its port is named")
     func stopped() async throws {
         try await withRealEtcd { etcd in

@@ -26,7 +26,7 @@ struct DiskCauses {
         let mounts: [NodeCause] = unmounted
         guard mounts.isEmpty else { return mounts }
         return machine.volumes.compactMap { unusable($0) ?? full($0) } + closed
-            + [locked, filledQuota ?? alarm].compactMap(\.self)
+            + [locked, mountedLog, filledQuota ?? alarm].compactMap(\.self)
     }
 
     /// The space for a new database; a log on a file system of its own only has to fit there.
@@ -65,6 +65,21 @@ struct DiskCauses {
                 Run `dmesg --level=err,warn`. If it shows errors of the disk, repair or replace the disk. Otherwise run \
                 `mount -o remount,rw \(shell: volume.mountPoint)`.
                 """)
+    }
+
+    /// etcd creates its log beside --wal-dir and renames it, and a repair renames the former one; a mount forbids both.
+    private var mountedLog: NodeCause? {
+        guard node.wishes.replaces || !node.serves && !node.facts.disk.isWhole,
+            let log = machine.volumes.first(where: { $0.directory != machine.dataDirectory }),
+            log.directory.split(separator: "/") == log.mountPoint.split(separator: "/")
+        else { return nil }
+        return node.cause(
+            .nodeDiskUnusable, .critical,
+            "the directory of the write-ahead log, \(log.mountPoint), is a mount point, so no new log can replace it",
+            remedy: """
+                Stop etcd, and move any files of the log into \(log.mountPoint)/wal. Set --wal-dir in \(node.settings) \
+                to that directory, and run \(node.recover(node.wishes.replaces ? ["--replace"] : [])).
+                """, .obstacle)
     }
 
     private func full(_ volume: MachineFacts.Volume) -> NodeCause? {

@@ -27,9 +27,16 @@ struct MembershipCauses {
     private var keepsData: Remedy { "Its present data is kept beside the new one." }
 
     var all: [NodeCause] {
-        if let own = copied ?? removed ?? lostData { return [own] }
+        if let own = copied ?? removed ?? lostData {
+            return distrusted.isEmpty ? [own] : [node.distrusting(distrusted), own]
+        }
         return [otherCluster ?? strangers, stalePeerURL, leftovers, neverStarted, silentVoters].compactMap(\.self)
             + learners
+    }
+
+    /// The peers whose certificates this node rejects, if no peer answers; new data cannot come from them.
+    private var distrusted: [PeerSighting] {
+        facts.peers.isEmpty ? facts.sightings.filter { $0.hasUntrustedPeerPort && !$0.member.matches(facts.own) } : []
     }
 
     // MARK: This member
@@ -108,7 +115,7 @@ struct MembershipCauses {
                     """, .newData)
         }
         let backups: Remedy =
-            node.group != nil || facts.stored != nil
+            node.group != nil || facts.stored != nil || !distrusted.isEmpty
             ? ""
             : " If no other member has the data, add --from LOCATION --key-file FILE for your backups; for a snapshot file, use \"lodestone restore member\"."
         return node.cause(
@@ -249,6 +256,18 @@ struct MembershipCauses {
         let start: Remedy = "If that node should join, run \(node.recoverElsewhere) as root there."
         let giveUp: ShellCommand = node.recover(["--gone", ids.joined(separator: ",")])
         guard node.group != nil else {
+            // The return of another voter can give a quorum, and `--gone` would have to name that one too.
+            let isOtherSilent: Bool = node.listed.contains { member in
+                !member.isLearner && !member.name.isEmpty && !member.matches(facts.own)
+                    && !facts.peers.contains { $0.member.matches(member) }
+            }
+            guard !isOtherSilent else {
+                return NodeCause(
+                    Finding(
+                        .memberNeverStarted, .warning, members: ids, "\(message); it counts for the quorum",
+                        remedy: "If that node should join, start its etcd with --initial-cluster-state=existing."),
+                    .advice)
+            }
             return NodeCause(
                 Finding(
                     .memberNeverStarted, .critical, members: ids, "\(message); without it, there is no quorum",

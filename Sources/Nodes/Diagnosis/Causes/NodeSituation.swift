@@ -107,6 +107,18 @@ struct NodeSituation {
         return cause(code, .critical, message + lastWords, remedy: "\(steps) Then \(start).", .obstacle)
     }
 
+    /// The others may well serve; only their own nodes show which side has the wrong certificates.
+    func distrusting(_ peers: [PeerSighting]) -> NodeCause {
+        let names: [String] = peers.map(\.member.label)
+        return cause(
+            .certificateUnfit, .critical,
+            "this node does not accept the peer certificates of \(names.listed): \(peers[0].peerPortFailure ?? "")",
+            remedy: """
+                Run `lodestone check` as root on \(names.listed). If they serve, this node has another authority: copy \
+                theirs to it, issue its certificates with that one, and \(runs ? restart : start).
+                """, .repair)
+    }
+
     /// The files that set the flags.
     var settings: String {
         machine.settingsFiles.isEmpty ? "the command line of etcd" : machine.settingsFiles.joined(separator: " or ")

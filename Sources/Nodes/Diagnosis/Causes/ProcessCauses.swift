@@ -176,7 +176,7 @@ struct ProcessCauses {
             seen.cluster == nil && !seen.member.matches(facts.own) && voters.contains(where: seen.member.matches)
         }
         guard !silent.isEmpty else { return withoutLeader(among: voters.count) }
-        if silent.allSatisfy(\.hasUntrustedPeerPort) { return distrusting(silent) }
+        if silent.allSatisfy(\.hasUntrustedPeerPort) { return node.distrusting(silent) }
         let names: [String] = silent.map(\.member.label)
         let reasons: [String] = Dictionary(grouping: silent) { $0.peerPortFailure ?? "no answer" }
             .map { "\($0.value.map(\.member.label).listed) (\($0.key))" }.sorted()
@@ -207,17 +207,5 @@ struct ProcessCauses {
             .quorumLost, .critical,
             "this command reaches all \(voters) voting members, but etcd confirms no read with them\(node.warnings)",
             remedy: "\(proxy)Run `lodestone check` as root on each other node. \(node.readLog)", .repair)
-    }
-
-    /// The others may well serve; only their own nodes show which side has the wrong certificates.
-    private func distrusting(_ peers: [PeerSighting]) -> NodeCause {
-        let names: [String] = peers.map(\.member.label)
-        return node.cause(
-            .certificateUnfit, .critical,
-            "this node does not accept the peer certificates of \(names.listed): \(peers[0].peerPortFailure ?? "")",
-            remedy: """
-                Run `lodestone check` as root on \(names.listed). If they serve, this node has another authority: copy \
-                theirs to it, issue its certificates with that one, and \(node.restart).
-                """, .repair)
     }
 }

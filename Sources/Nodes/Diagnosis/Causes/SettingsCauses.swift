@@ -102,8 +102,9 @@ struct SettingsCauses {
         guard isEmpty, machine.process?.otherDatabase == nil,
             let other = machine.otherData.max(by: { $0.value < $1.value })
         else { return nil }
+        // If no member serves, that directory may have the only data, so it comes before the advice to restore.
         return node.cause(
-            .dataDirectoryDiffers, .warning,
+            .dataDirectoryDiffers, node.group == nil ? .critical : .warning,
             "\(machine.dataDirectory) has no keys, but \(other.key) has the data of an etcd at revision \(other.value)",
             remedy:
                 "If that is the data of \(node.name), stop etcd, set its data directory in \(node.settings) to \(other.key), and start it.",

@@ -19,6 +19,8 @@ package struct NodeFacts: Sendable {
         package var isWhole: Bool = false
         /// Whether a restore has written the data, and no leader has added to it.
         package var isUnstarted: Bool = false
+        /// Whether etcd has created the database, and has ended before it became a member.
+        package var isUnused: Bool = false
         /// Whether a running etcd has lost its files.
         package var isDeleted: Bool = false
         /// The size of the database's file, also of a damaged one.
@@ -40,7 +42,7 @@ package struct NodeFacts: Sendable {
         }
 
         /// Whether there is anything to set aside; an etcd whose files were deleted still has its data.
-        package var hasData: Bool { identity != nil || revision != nil || byteCount > 0 || isDeleted }
+        package var hasData: Bool { identity != nil || revision != nil || byteCount > 0 && !isUnused || isDeleted }
         /// The highest revision that the data can have.
         package var reach: Int64? { revision.map { $0 + Int64(pending) } }
         /// Whether no key was ever written, as after a start of etcd on an erased disk.

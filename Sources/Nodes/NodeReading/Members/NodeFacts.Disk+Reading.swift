@@ -26,7 +26,11 @@ extension NodeFacts.Disk {
                     ? "; the write-ahead log is damaged or missing"
                     : "; the log ends at term \(tail.term), index \(tail.index)")
         } catch {
-            text = "the database cannot be used (\(error.detail))"
+            // From etcd 3.5 on, a first start that fails leaves a sound file without the bucket for keys.
+            isUnused =
+                error.code == .notADatabase && disk.logFiles.isEmpty
+                && (try? DatabaseFile(path: disk.database, isLockIgnored: true)) != nil
+            text = isUnused ? "an empty database" : "the database cannot be used (\(error.detail))"
         }
     }
 }

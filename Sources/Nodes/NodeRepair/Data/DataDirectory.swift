@@ -130,9 +130,9 @@ package final class DataDirectory: Sendable {
 
     private static func lockDatabase(in path: String, server: RancherServer?) throws -> FileLock? {
         let database: String = "\(path)/member/snap/db"
-        let kubeadm =
-            "with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes; if etcd keeps running, use `crictl stop`, and restart the kubelet when the manifest is back"
-        let remedy = "stop it first; \(server?.stopping ?? kubeadm)"
+        let usual: String =
+            "under systemd, stop its unit; with kubeadm, move etcd.yaml from /etc/kubernetes/manifests to /etc/kubernetes; if etcd keeps running, use `crictl stop`, and restart the kubelet when the manifest is back"
+        let remedy = "stop it first; \(server?.stopping ?? usual)"
         if let pid = processWithFormerDatabase(in: path) {
             throw NodeFailure("etcd (process \(pid)) still runs on the deleted or moved data of \(path); \(remedy)")
         }
