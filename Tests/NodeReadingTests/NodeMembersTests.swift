@@ -112,6 +112,17 @@ struct NodeMembersTests {
         }
     }
 
+    @Test("A plain process does not turn recover into a repair of the node")
+    func repairable() throws {
+        let peer = "--initial-advertise-peer-urls http://peer:2"
+        let node = try members([
+            Self.unit("a", "ExecStart=/bin/etcd \(Self.flags("a")) \(peer)"),
+            Self.process("etcd \(Self.flags("b")) \(peer)"),
+        ])
+        #expect(node.all.map(\.node.name) == ["a", "b"])
+        #expect(node.repairable.map(\.name) == ["a"])
+    }
+
     @Test("The disabled unit of a package is no member, but an erased node can use it")
     func unused() throws {
         let shown = "ActiveState=inactive\nUnitFileState=disabled\nNeedDaemonReload=yes"

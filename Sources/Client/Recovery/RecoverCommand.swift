@@ -217,7 +217,7 @@ struct RecoverCommand: Command {
         guard past.point == nil, past.incarnation == nil, source == nil, dataDirectory == nil, waits,
             !output.isDocument, geteuid() == 0, let machine = session.machine
         else { return [] }
-        return NodeMembers(on: machine).all.map(\.node).filter { !$0.peerURLs.isEmpty }
+        return NodeMembers(on: machine).repairable
     }
 
     private func show(_ choices: [RecoveryChoice], _ session: Session) throws {

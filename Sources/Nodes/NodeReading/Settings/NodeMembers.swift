@@ -91,6 +91,11 @@ package struct NodeMembers: Sendable {
     /// Whether the settings of a member are unknown because it does not run.
     package var hasUnresolved: Bool { all.contains { !$0.isResolved } || unread.contains(where: \.isHidden) }
 
+    /// The members that `recover` can repair; nothing starts a plain process again.
+    package var repairable: [NodeDescription] {
+        all.map(\.node).filter { $0.distribution != nil && !$0.peerURLs.isEmpty }
+    }
+
     /// The best value of `--member` that means only this member.
     package func selector(of member: Member) -> String {
         member.names.first { name in all.count { $0.names.contains(name) } == 1 } ?? member.node.file
