@@ -123,6 +123,14 @@ struct NodeMembersTests {
         #expect(node.repairable.map(\.name) == ["a"])
     }
 
+    @Test("An erased data directory belongs to its member, however its path is written")
+    func erased() throws {
+        let node = try members([Self.service("a")])
+        let data = try #require(node.all.first?.node.dataDirectory)
+        for path in [data, "\(data)/", "\(File.parent(data))/.//a"] { #expect(node.member(at: path)?.name == "a") }
+        for path in ["\(data)/a", "\(data)2", File.parent(data)] { #expect(node.member(at: path) == nil) }
+    }
+
     @Test("The disabled unit of a package is no member, but an erased node can use it")
     func unused() throws {
         let shown = "ActiveState=inactive\nUnitFileState=disabled\nNeedDaemonReload=yes"

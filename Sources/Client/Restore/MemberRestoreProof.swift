@@ -89,7 +89,7 @@ struct MemberRestoreProof {
 
     /// Fails after a forced restore that has failed its proof, and if the node files that were just written have a flaw.
     func conclude(rereading written: NodeDescription?, at target: String) throws {
-        let flaw: Verdict? = written.flatMap { $0.dataDirectory == target ? Self.flaw(of: $0, members: 1) : nil }
+        let flaw: Verdict? = written.flatMap { $0.hasData(at: target) ? Self.flaw(of: $0, members: 1) : nil }
         guard case .failed(let problem, let remedy) = flaw ?? verdict else { return }
         throw CommandFailure("the data is written, but etcd cannot serve it yet: \(problem)\n\(remedy)")
     }

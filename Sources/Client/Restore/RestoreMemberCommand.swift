@@ -330,7 +330,7 @@ struct RestoreMemberCommand: Command {
 
     /// The settings of the etcd that uses a data directory; nil if the files of this machine name none.
     private func node(at path: String) -> NodeDescription? {
-        installed?.dataDirectory == path ? installed : local?.member(at: path)
+        installed?.hasData(at: path) == true ? installed : local?.member(at: path)
     }
 
     /// Adds what this machine knows, and returns the voters and the name of its own member; this blocks the thread.
@@ -368,7 +368,7 @@ struct RestoreMemberCommand: Command {
         defer { engine.shutdown() }
         var survey: PeerSurvey = PeerSurvey(engine: engine)
         var node: NodeDescription? =
-            (try? distribution.read(in: session)).flatMap { $0.dataDirectory == target ? $0 : nil }
+            (try? distribution.read(in: session)).flatMap { $0.hasData(at: target) ? $0 : nil }
             ?? self.node(at: target)
         let disk: MemberDisk = MemberDisk(target, logDirectory: node?.logDirectory)
         if let node {

@@ -1,10 +1,23 @@
 import Diagnosis
 import EtcdSettings
 import Model
+import System
 
 extension NodeDescription {
     /// Whether `dataDirectory` has the files that etcd reads and writes.
     package var hasDataOnNode: Bool { dataDirectory != nil && !misplaced.contains(where: \.isData) }
+
+    /// Whether a path means its data directory, however it is written, and also if that directory is gone.
+    package func hasData(at path: String) -> Bool {
+        guard let dataDirectory else { return false }
+        var own: [Substring] = dataDirectory.split(separator: "/").filter { $0 != "." }
+        var other: [Substring] = path.split(separator: "/").filter { $0 != "." }
+        func whole(_ names: [Substring]) -> String { "/" + names.joined(separator: "/") }
+        while own != other, !File.isSame(whole(own), whole(other)) {
+            guard !File.exists(whole(own)), let name = own.popLast(), name == other.popLast() else { return false }
+        }
+        return true
+    }
 
     /// Notes the paths that etcd cannot use on the node, and forgets the named files that it does not see.
     mutating func findMisplacedPaths(in view: FileView) {

@@ -124,7 +124,7 @@ package struct NodeMembers: Sendable {
 
     /// The member that uses a data directory, or the unused service that would.
     package func member(at directory: String) -> NodeDescription? {
-        (all + unused.map(\.member)).map(\.node).first { Self.hasData(at: directory, $0) }
+        (all + unused.map(\.member)).map(\.node).first { $0.hasData(at: directory) }
     }
 
     /// Whether a value of `--member` means this member.
@@ -270,11 +270,7 @@ package struct NodeMembers: Sendable {
     }
 
     private func has(_ node: NodeDescription) -> Bool {
-        node.dataDirectory.map { directory in all.contains { Self.hasData(at: directory, $0.node) } } ?? false
-    }
-
-    private static func hasData(at directory: String, _ node: NodeDescription) -> Bool {
-        node.dataDirectory.map { $0 == directory || File.isSame($0, directory) } ?? false
+        node.dataDirectory.map { directory in all.contains { $0.node.hasData(at: directory) } } ?? false
     }
 
     /// Whether it has only the addresses of etcd itself, as the settings of packages do.
