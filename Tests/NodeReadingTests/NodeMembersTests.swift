@@ -139,15 +139,17 @@ struct NodeMembersTests {
         #expect(try node.target(nil).get()?.unit == "etcd.service")
     }
 
-    @Test("systemd resolves specifiers, and the files say where an argument ends")
-    func effective() throws {
+    @Test(
+        "systemd resolves specifiers, and the files say where an argument ends",
+        arguments: ["EnvironmentFiles", "EnvironmentFile"])
+    func effective(property: String) throws {
         let unit = Self.unit(
             "db",
             "Environment=ETCD_NAME=%b\nEnvironmentFile=/%a\nDynamicUser=yes\nExecStart=-/bin/etcd --cors 'a %v' $MORE")
         let shown = """
             ExecStart={ path=/bin/etcd ; argv[]=/bin/etcd --cors a 6.1 $MORE ; ignore_errors=yes ; pid=0 ; status=0/0 }
             Environment=ETCD_NAME=89c8 "MORE=--max-wals 3"
-            EnvironmentFiles=/x86-64 (ignore_errors=no)
+            \(property)=/x86-64 (ignore_errors=no)
             User=db
             DynamicUser=yes
             """

@@ -49,7 +49,8 @@ package struct ServiceUnit: Sendable {
     /// Takes all that no edit changes from systemd; `shown` returns the lines of a property.
     package mutating func adoptContext(_ shown: (String) -> [String]) {
         for key in Self.contextKeys + ["UnsetEnvironment"] { settings[key] = shown(key).map(TracedText.init) }
-        settings["EnvironmentFile"] = shown("EnvironmentFiles").map { line in
+        // Older releases of systemctl print this property in the singular.
+        settings["EnvironmentFile"] = (shown("EnvironmentFiles") + shown("EnvironmentFile")).map { line in
             TracedText(String(line[..<(line.firstRange(of: " (ignore_errors=")?.lowerBound ?? line.endIndex)]))
         }
     }
