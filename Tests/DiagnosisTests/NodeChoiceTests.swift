@@ -332,6 +332,21 @@ struct NodeChoiceTests {
         return StandbyCopy.all(of: cluster, among: [migration])
     }
 
+    @Test("Writes while the user answers stop a new cluster, but no cure in a serving one")
+    func review() {
+        func refusal(_ sightings: [PeerSighting]) -> NodeRefusal? {
+            let planned = Self.facts(sightings)
+            var now = planned
+            now.disk.revision = 101
+            return PlanReview(of: planned, NodeWishes(gone: ["b", "c"])).refusal(now: now)
+        }
+        var full = Self.seen("abc")
+        full[0].alarms = ["NOSPACE"]
+        #expect(NodeChoice(Self.facts(full), NodeWishes()) == .refuse(.alarm("NOSPACE")))
+        #expect(refusal(full) == nil)
+        #expect(refusal(Self.seen("a", serves: false)) == .changedSincePlan)
+    }
+
     @Test("A new cluster drops the writes of a standby only if a person has given it up")
     func standby() {
         func unchosen(at revision: Int64, _ sightings: [PeerSighting] = [], change: (inout Run) -> Void = { _ in })

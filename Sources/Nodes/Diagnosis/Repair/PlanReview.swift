@@ -9,7 +9,9 @@ package struct PlanReview {
 
     package init(of planned: NodeFacts, _ wishes: NodeWishes) {
         self.planned = planned
-        hasMajority = NodeChoice(planned, wishes).group != nil
+        let choice: NodeChoice = NodeChoice(planned, wishes)
+        // A cure comes before a refusal, such as that for the alarm which it ends.
+        hasMajority = if case .refuse = choice { planned.ownGroup != nil } else { choice.group != nil }
     }
 
     /// The storage of a serving cluster grows all the time, which changes no plan.
