@@ -34,7 +34,8 @@ struct CheckCommand: Command {
 
         \(MemberOptions.discussion)
 
-        \(NodeMembers.discussion) Without that option, the command checks all of them.
+        \(NodeMembers.discussion)
+        Without that option, the command checks all of them.
 
         On the machine of a member, run the command as root and without --endpoints. It then also diagnoses that node: it
         reads the settings, the disk, the ports, the addresses, the certificates and etcd's log. The last part of the
