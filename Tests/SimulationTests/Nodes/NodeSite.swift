@@ -47,7 +47,7 @@ final class NodeSite {
     var isBusy = false
     /// Whether a person has given up the stored history of that cluster.
     var beginsHistory = false
-    /// The IDs whose backups have begun again with a lower revision.
+    /// The IDs whose backups have continued with another history.
     private(set) var replacedHistories: Set<ClusterID> = []
 
     init(_ life: Life, size: Int, hasStorage: Bool) {
@@ -152,7 +152,8 @@ final class NodeSite {
     /// The controller records the cluster that it sees.
     func record() {
         guard var all = stored, let data = observed, !hasGoneBack(data) || beginsHistory else { return }
-        if hasGoneBack(data) { replacedHistories.insert(data.cluster) }
+        let isForked = all.contains { $0.data.cluster == data.cluster && !data.writes.starts(with: $0.data.writes) }
+        if hasGoneBack(data) || isForked { replacedHistories.insert(data.cluster) }
         (followed, beginsHistory) = (data.cluster, false)
         life.advance(by: .seconds(60))
         all.removeAll { $0.data.cluster == data.cluster }

@@ -49,6 +49,8 @@ final class RepairPromises {
         life.require(
             !isDefault || rejected.isDisjoint(with: kept.writes), .personChooses,
             "\(run.node.name) founds a cluster with writes that a person has given up")
+        // A founder that has started empty since then has its first cluster's ID again, and its new cluster is lost.
+        founders.removeAll { $0.outcome == .done && $0.node.data?.cluster == site.firstCluster }
         let rival = founders.first {
             $0.facts.peers.contains { $0.member.matches(run.facts.own) } && hasSeen($0, by: run)
         }
