@@ -77,7 +77,6 @@ struct RestoreWork: Job {
         {
             (health, target) = try await serveFenced(handle)
         }
-        try await liftFreezes(health, target)
         let id = try await judge(health, target)
         if restore.opensInPlace(cluster), restore.leases ?? 0 > 0 { try await renewLeases(health, target) }
         return RestoreResult(clusterID: id)
@@ -90,19 +89,6 @@ struct RestoreWork: Job {
             let next = health.members.first(where: { $0.id != leader })?.id
         else { return }
         try await finder.client(for: own.endpoint, of: target).moveLeader(to: next)
-    }
-
-    /// A snapshot or backup of a frozen cluster contains the alarm, which no record here would lift.
-    private func liftFreezes(_ health: HealthObservation, _ target: ClusterTarget) async throws {
-        let clients = try health.members.map { try finder.client(for: $0.endpoint, of: target) }
-        guard let first = clients.first else { return }
-        for tag in health.freezes.sorted() {
-            try await SourceFreeze(EtcdEndpoints(first, Array(clients.dropFirst())), tag: tag).deactivate()
-            let origin = cluster.spec.restore?.migrationRef == nil ? "backup" : "snapshot"
-            sources.events.normal(
-                cluster, "FreezeLifted",
-                "the \(origin) comes from a cluster that a migration had frozen; the freeze was lifted here")
-        }
     }
 
     /// Whether so many members are enough to continue after some time; a failover does not wait for all of them.
