@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// Creates a cluster in memory again after most of its members have lost their data.
@@ -11,6 +12,8 @@ struct MemoryReturn {
         case approve(RecoveryChoice)
         /// Nothing is left, and the spec does not accept an empty cluster.
         case askForConsent
+        /// The data that is left has two histories, between which only a person chooses (`DataChoice`).
+        case askForChoice([String])
     }
 
     /// How long a request of a person, or one that has failed, is left alone.
@@ -43,6 +46,9 @@ struct MemoryReturn {
         (self.cluster, self.lost, self.now) = (cluster, lost.map(\.name), now)
     }
 
+    /// The members whose data is in quarantine or damaged; only a person can know whether it is right.
+    private var doubtful: [String] { lost + cluster.plannedMembers.filter(\.isJoining).map(\.name) }
+
     var move: Move {
         guard !expectsHost, cluster.metadata.annotations[EtcdCluster.operationKey] == nil else { return .wait }
         guard let last = cluster.status.operation, [.survey, .recover].contains(last.type),
@@ -55,6 +61,8 @@ struct MemoryReturn {
             return isOver || now - end >= Self.pause ? .survey : .wait
         }
         guard let choice = choice(among: recovery.choices) else { return .askForConsent }
+        let rivals: [String] = choice.lacksWritesOf.filter { !doubtful.contains($0) }
+        guard rivals.isEmpty else { return .askForChoice([choice.name] + rivals) }
         return now - end > Self.surveyLife ? .survey : .approve(choice)
     }
 
@@ -79,6 +87,13 @@ struct MemoryReturn {
             guard cluster.status.recovery?.message != message else { return }
             step.record.status.recovery?.message = message
             return step.error("NothingToRestore", message, at: now)
+        case .askForChoice(let names):
+            let recover: ShellCommand = cluster.metadata.command("recover \(cluster.metadata.name) --dry-run")
+            let message: String =
+                "the members lost their data in memory, and \(names.listed) have different histories. To choose, run \(recover)"
+            guard cluster.status.recovery?.message != message else { return }
+            step.record.status.recovery?.message = message
+            return step.error("HistoriesDiffer", message, at: now)
         case .survey: request.type = .survey
         case .approve(let choice):
             (request.type, request.members) = (.recover, [choice.name])
@@ -97,8 +112,6 @@ struct MemoryReturn {
 
     /// The data with the least loss; nil if there is none, and the cluster must not start empty.
     private func choice(among choices: [RecoveryChoice]) -> RecoveryChoice? {
-        // What these members have is in quarantine or damaged, and only a person can know whether it is right.
-        let doubtful = lost + cluster.plannedMembers.filter(\.isJoining).map(\.name)
         let best = choices.first { $0.revision != nil && ($0.isBackup || !doubtful.contains($0.name)) }
         guard best != nil || cluster.spec.storage.acceptDataLoss == true else { return nil }
         // The machines may have restarted again before the controller saw the revision of the last recovery.

@@ -210,6 +210,11 @@ struct ResourcePlanTests {
         other.find([("m-0", 90), ("backup", 80), ("m-2", 70)])
         #expect(other.follow().contains("MemoryDataLost") && other.cluster.status.recovery?.approved == "backup")
 
+        other = scene
+        other.find([("m-2", 85), ("backup", 80)])
+        other.cluster.status.recovery?.choices[0].lacksWritesOf = ["backup"]
+        #expect(other.follow() == ["HistoriesDiffer"] && other.cluster.recoveredChoice == nil)
+
         scene.find([("m-0", 90)])
         #expect(scene.follow() == ["NothingToRestore"] && scene.follow() == [])
         scene.cluster.spec.storage.acceptDataLoss = true
