@@ -79,7 +79,7 @@ package final class MemberService: Sendable {
         let names: [String] = failures.withLock { $0 }
         guard !names.isEmpty else { return }
         let status: ShellCommand = "systemctl status \(names)"
-        throw NodeFailure("etcd runs, but \(names.listed) did not start again; run `\(status)` for the cause")
+        throw NodeFailure("etcd runs, but \(names.listed) did not start again; run \(status) for the cause")
     }
 
     /// Notes the dependants before etcd ends, so that the next run finds them if this one is killed.
