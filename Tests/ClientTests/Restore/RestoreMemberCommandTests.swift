@@ -79,6 +79,19 @@ struct RestoreMemberCommandTests {
         #expect((try? search.directory()) == found.map { root.path + $0 })
     }
 
+    @Test("The only member of a machine stands for another name only while it has no data", arguments: [false, true])
+    func otherName(hasData: Bool) throws {
+        let root = try TemporaryDirectory("search", holdsMembers: false)
+        let unit = ["/etc/systemd/system/etcd.service": "[Service]\nExecStart=etcd --name a --data-dir /srv/a"]
+        for (path, text) in unit.merging(hasData ? ["/srv/a/member/snap/db": "keys"] : [:], uniquingKeysWith: { $1 }) {
+            try Files<FileError>.makeDirectory(File.parent(root.path + path))
+            try writeTextFile(root.path + path, text)
+        }
+        let search = DataDirectorySearch(files: NodeFiles(root: root.path))
+        #expect(try search.directory(of: "a") == root.path + "/srv/a")
+        #expect(((try? search.directory(of: "b")) == nil) == hasData)
+    }
+
     @Test("The parent of a data directory is refused, and the message names the right one")
     func parentDirectory() throws {
         let root = try TemporaryDirectory("parent", holdsMembers: false)

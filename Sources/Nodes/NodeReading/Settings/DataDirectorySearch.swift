@@ -54,6 +54,13 @@ package struct DataDirectorySearch {
             // The file that describes the etcd of k3s is lost together with its data.
             return files.path(try RancherSettings(of: name, files).serverDirectory) + RancherServer.etcdDirectory
         }
-        return try reading.get()?.dataDirectory
+        guard let node = try reading.get(), let directory = node.dataDirectory else { return nil }
+        // An erased node may get a new name, but keys under another name may be those of another cluster.
+        if let member, let name = node.name, !NodeMembers.means(member, node), NodeMembers.mayHaveKeys(node) {
+            throw NodeFailure(
+                "the etcd of this machine is \(name.inert) and not \(member.inert), and it has data; if this is the right "
+                    + "machine, replace --find-data-dir with --data-dir \(shell: directory)")
+        }
+        return directory
     }
 }

@@ -281,7 +281,7 @@ package struct NodeMembers: Sendable {
     }
 
     /// Data that cannot be read may have keys.
-    private static func mayHaveKeys(_ node: NodeDescription) -> Bool {
+    static func mayHaveKeys(_ node: NodeDescription) -> Bool {
         let disk: MemberDisk = MemberDisk(node.dataDirectory ?? "", logDirectory: node.logDirectory)
         guard File.size(disk.database) ?? 0 > 0 else { return !disk.logFiles.isEmpty }
         return DataDirectorySearch.latestRevision(of: disk) != 1
