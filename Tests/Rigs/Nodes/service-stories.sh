@@ -112,6 +112,8 @@ story_killed_block() {
 
 # The other members return in the middle of the repair, so it starts etcd again with its data.
 story_repair_goes_back() {
+    # Without a quorum, etcd may never end by itself.
+    write_unit 2 etcd.service.d/timeout.conf '[Service]' TimeoutSec=0
     add_dependants 2
     power_off 1 3
     suspend_recover 2 --gone "$(others 2)"

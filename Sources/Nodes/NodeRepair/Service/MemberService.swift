@@ -21,6 +21,9 @@ package final class MemberService: Sendable {
     /// How long the end of a repair waits for the dependants.
     private static let startTimeout: Duration = .seconds(30)
     private static let stopAttempts: Int = 5
+    private static let stopRetryTime: Duration = .seconds(120)
+    /// How long etcd may take to end after SIGTERM.
+    private static let graceSeconds: Int = 20
 
     package init(
         _ unit: String, on machine: NodeFiles, environment: [String: String],
@@ -95,12 +98,15 @@ package final class MemberService: Sendable {
         try await block()
         guard try !EtcdUnit(files: machine, name: unit).paths().isEmpty else { return }
         let names: [String] = try await noteDependants()
+        let killer: Task<Void, any Error> = Task { try await self.killWhenStuck() }
+        defer { killer.cancel() }
+        let end: ContinuousClock.Instant = .now + Self.stopRetryTime
         for attempt in 1...Self.stopAttempts {
             // A start that another unit requests cancels the job of the stop, although it then fails.
             do {
                 try await systemctl.run("stop", unit)
                 break
-            } catch  where attempt < Self.stopAttempts && !Task.isCancelled {
+            } catch  where attempt < Self.stopAttempts && .now < end && !Task.isCancelled {
                 continue
             }
         }
@@ -118,6 +124,21 @@ package final class MemberService: Sendable {
         try? await systemctl.run("enable", unit)
         // Without a quorum, etcd never reports that it has started.
         try await systemctl.run("start", "--no-block", unit)
+    }
+
+    /// Without a quorum, etcd may never end after SIGTERM; systemd waits 90 seconds, or forever with `TimeoutSec=0`.
+    private func killWhenStuck() async throws {
+        var waited: Int = 0
+        while waited < Self.graceSeconds {
+            try await Task.sleep(for: .seconds(1))
+            let state: String? = try await BlockingTask.run { [systemd, unit] in
+                try systemd.properties(["SubState"], of: unit)["SubState"]
+            }
+            waited = state == "stop-sigterm" ? waited + 1 : 0
+        }
+        try Task.checkCancellation()
+        try note("etcd does not end after SIGTERM; killing it, which loses no acknowledged write")
+        try await systemctl.run("kill", "--signal=KILL", unit)
     }
 
     private func block() async throws {
