@@ -69,7 +69,9 @@ def lose_majority(lab: Lab, name: str) -> dict:
             shutil.rmtree(member["data-dir"])
     for member in members:
         send(member["pid"], signal.SIGKILL)
-    if not within(LIMIT, lambda: dig(lab.get("ec", name), "status.phase") == "QuorumLost"):
+    # A member that restarts without a quorum may never answer, and the phase then stays Unknown.
+    if not within(LIMIT, lambda: sum(
+            member["phase"] == "Failed" for member in dig(lab.get("ec", name), "status.members", [])) >= 2):
         raise SetUpFailed("the cluster has not lost its quorum")
     return keys
 
