@@ -15,7 +15,8 @@ PATIENCE: int = 45
 def first_commands(life: Life) -> set[tuple[str, ...]]:
     """Of each remedy, the first command; a later one may need its effect."""
     findings = dig(life.lab.report(life.current), 'findings', [])
-    firsts = (shlex.split(line) for finding in findings for line in re.findall('`(.*?)`', finding.get('remedy', ''))[:1])
+    lines = (re.search('`(.*?)`', finding.get('remedy', '')) for finding in findings)
+    firsts = (shlex.split(line[1]) for line in lines if line)
     return {tuple(words[1:]) for words in firsts if words[:1] == ['lodestone'] and words[1] in TRIED}
 
 
