@@ -75,13 +75,24 @@ struct RepairProof {
         proof.served.revision = await own.currentRevision()
         if proof.served.revision == nil { proof.served.revision = await own.hash(at: 0)?.revision }
         for (index, peer) in peers.enumerated() { proof.peers[index].revisionAfter = await peer.currentRevision() }
-        for (index, peer) in peers.enumerated() where !proof.peers.contains(where: { $0.hasSameHash == true }) {
+        await countKeys(at: own, &proof)
+        if proof.flaw == .uncompared, await areRevisionsEnough(proof, own) { proof.peers = [] }
+        for (index, peer) in peers.prefix(proof.peers.count).enumerated()
+        where !proof.peers.contains(where: { $0.hasSameHash == true }) {
             let isIdle: Bool = proof.peers[index].revisionBefore == proof.peers[index].revisionAfter
             await compare(own, with: peer, at: isIdle ? 0 : proof.served.revision ?? 0, &proof.peers[index])
         }
-        await countKeys(at: own, &proof)
         try Task.checkCancellation()
         return proof
+    }
+
+    /// A hash stops a serving peer for a time that grows with the database, so large members agree by their revisions.
+    private func areRevisionsEnough(_ proof: MemberProof, _ own: Asked) async -> Bool {
+        guard proof.write == .taken, proof.served.revision != nil,
+            proof.peers.contains(where: { $0.revisionBefore != nil && $0.revisionAfter != nil }),
+            let size = try? await own.client?.status().databaseSize
+        else { return false }
+        return HoldRule().objection(to: .hash(bytesInUse: Int64(size))) != nil
     }
 
     /// The serving peers; if this node reaches none at its client port, the other voters of the cluster.
