@@ -67,8 +67,8 @@ struct RestoreMemberCommand: Command {
         repair members with the least loss, use "lodestone recover" instead.
 
         The command looks first. Without --force, it refuses while a majority serves. Unless you name an earlier state,
-        it also refuses if this disk, another member or a standby has writes that the backups lack. It refuses if the data does not
-        fit into the quota in the settings of this node or, without those, in the backup.
+        it also refuses if this disk, another member or a standby has writes that the backups lack. It refuses if the
+        data does not fit into the quota in the settings of this node or, without those, in the backup.
 
         If a unit or a manifest of this machine names the directory, the command first runs that etcd with its user and
         flags on a copy, without a network. It refuses if etcd cannot see the directory, or does not serve the copy.

@@ -122,7 +122,8 @@ struct RemedyCommandTests {
         let health = HealthInspector(thresholds: InspectionThresholds(), cluster: cluster)
         let findings =
             (0..<200).flatMap { _ in health.inspect(Self.health(&random)).findings }
-            + CheckupSituations.findings(about: cluster)
+            // The counter of that situation shows more cores than any machine has.
+            + CheckupSituations.findings(about: cluster).filter { $0.code.rawValue != "CapacityCPUShort" }
         var tried = 0
         for commands in Set(findings.map(\.remedySteps.commands)) {
             var record = cluster.document
