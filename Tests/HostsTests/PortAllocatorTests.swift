@@ -1,7 +1,8 @@
 import Model
-import Hosts
 import TestSupport
 import Testing
+
+@testable import Hosts
 
 @Suite("Ports for members")
 struct PortAllocatorTests {
@@ -29,6 +30,21 @@ struct PortAllocatorTests {
         #expect(error?.description.contains("\(range.lowerBound)-\(range.upperBound)") == true)
         #expect(try ports.allocate(3).count == 3)
         #expect(throws: NodeError.self) { try ports.allocate(1) }
+    }
+
+    @Test("The ports of a removed gateway wait for it, also after a restart, and others get them last")
+    func kept() throws {
+        let directory = try TemporaryDirectory("ports")
+        let range = try FreePort.range(of: 3)
+        let ports = PortAllocator(range: range, keptFile: directory.file("kept"))
+        let first = try ports.allocate(2)
+        for port in first { try ports.keep(port, for: "shop/front/orders") }
+        #expect(try ports.kept(for: "shop/front/orders") == [], "they are still reserved")
+        let restarted = PortAllocator(range: range, keptFile: directory.file("kept"))
+        #expect(try restarted.kept(for: "shop/front/orders") == first.reversed())
+        #expect(try restarted.kept(for: "shop/front/other") == [])
+        #expect(try restarted.allocate(2) == [range.upperBound, first[0]])
+        #expect(try restarted.kept(for: "shop/front/orders") == [first[1]])
     }
 
     @Test("A released port is reused last")

@@ -84,7 +84,7 @@ struct MigrateBenchmark {
         let port = try FreePort.next()
         try await controller.client(["expose", "source", "--name", name, "--port", "\(port)"])
         return try await migrate(name, writingTo: "http://127.0.0.1:\(port)", controller) {
-            try await controller.client(["delete", "eg", name])
+            try await controller.client(["delete", "eg", name, "--unprotect"])
         }
     }
 

@@ -25,9 +25,9 @@ struct DeleteCommand: Command {
         Delete. Imported cluster: only the record is deleted, the cluster itself does not change. Backup: the stored
         data is kept, unless the deletionPolicy of the EtcdBackup is Delete.
 
-        A Local cluster with data is protected, unless its spec.deletionProtection is false. A Secret with the keys of
-        backups or with the certificate authority of a cluster is protected too. --unprotect removes this protection
-        first.
+        A Local cluster with data and a gateway with clients are protected, unless their spec.deletionProtection is
+        false. A Secret with the keys of backups or with the certificate authority of a cluster is protected too.
+        --unprotect removes this protection first.
 
         The deletion of a Local cluster waits for the machines of its members. If one never returns, run "lodestone host
         remove NAME --force". The ports of the members stay unused while their data is in quarantine, and for at least a
@@ -51,7 +51,7 @@ struct DeleteCommand: Command {
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
             CommandOption(
                 "unprotect", \.unprotects,
-                "First remove the deletion protection of clusters with data, backup keys and authorities"),
+                "First remove the deletion protection of clusters, gateways, backup keys and authorities"),
             CommandOption("dry-run", \.isDryRun, "Show what would be deleted"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
     static let examples = [
@@ -109,6 +109,10 @@ struct DeleteCommand: Command {
         case EtcdCluster.kind:
             _ = try await client.change(query) { (cluster: inout EtcdCluster) in
                 cluster.spec.deletionProtection = false
+            }
+        case EtcdGateway.kind:
+            _ = try await client.change(query) { (gateway: inout EtcdGateway) in
+                gateway.spec.deletionProtection = false
             }
         case Secret.kind:
             _ = try await client.change(query) { (secret: inout Secret) in

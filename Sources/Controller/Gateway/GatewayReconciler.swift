@@ -64,7 +64,9 @@ struct GatewayReconciler: StageReconciler {
         case .judgeTraffic:
             facts.trafficFindings = await traffic.findings(of: gateway, after: facts.results)
             try Task.checkCancellation()
-        case .askForRoom: facts.objections = try await reader.objections(to: gateway, on: facts.hosts)
+        case .askForRoom:
+            facts.objections = try await reader.objections(to: gateway, on: facts.hosts)
+            facts.formerPorts = await instances.formerPorts(of: gateway, on: facts.hosts.map(\.name))
         case .allocatePorts(let sites):
             try await allocatePorts(at: sites, &facts)
             try Task.checkCancellation()
@@ -79,6 +81,7 @@ struct GatewayReconciler: StageReconciler {
             return false
         }
         Routine.keep(old.observedTime, in: &quiet.observedTime)
+        Routine.keep(old.lastClientTime, in: &quiet.lastClientTime)
         for (index, instance) in old.instances.enumerated() {
             Routine.keep(instance.connections, in: &quiet.instances[index].connections)
             Routine.keep(instance.watches, in: &quiet.instances[index].watches)

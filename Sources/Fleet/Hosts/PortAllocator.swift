@@ -15,6 +15,8 @@ public final class PortAllocator: Sendable {
         var cursor: Int
         /// The ports of deleted members, with the time of the deletion; nil until the file is read.
         var retired: [Int: Timestamp]?
+        /// The ports of removed instances of gateways; nil until their file is read.
+        var kept: KeptPorts?
     }
 
     /// The ports that can be allocated.
@@ -23,6 +25,7 @@ public final class PortAllocator: Sendable {
     public let address: String
     private let state: Mutex<State>
     private let file: String?
+    private let keptFile: String?
 
     /// Creates an allocator for the ports in `range` on `address`.
     ///
@@ -31,12 +34,15 @@ public final class PortAllocator: Sendable {
     ///   - address: The IPv4 address on which a port must be free.
     ///   - reserved: The ports of existing records.
     ///   - file: The file that keeps the retired ports; nil to keep them only in memory.
+    ///   - keptFile: The same for the ports that are kept for gateways.
     public init(
-        range: ClosedRange<Int>, address: String = "127.0.0.1", reserved: some Sequence<Int> = [], file: String? = nil
+        range: ClosedRange<Int>, address: String = "127.0.0.1", reserved: some Sequence<Int> = [], file: String? = nil,
+        keptFile: String? = nil
     ) {
         self.range = range
         self.address = address
         self.file = file
+        self.keptFile = keptFile
         state = Mutex(State(reserved: Set(reserved), cursor: range.lowerBound))
     }
 
@@ -75,6 +81,31 @@ public final class PortAllocator: Sendable {
         }
     }
 
+    /// Keeps a port for an owner without a limit in time; others get it only if no other port is free.
+    func keep(_ port: Int, for owner: String) throws(NodeError) {
+        try state.withLock { (state) throws(NodeError) in
+            var kept: KeptPorts = try keptPorts(&state)
+            kept.add(port, for: owner)
+            if let keptFile { try kept.store(at: keptFile) }
+            state.kept = kept
+        }
+    }
+
+    /// The free ports that are kept for an owner, the latest first.
+    func kept(for owner: String) throws(NodeError) -> [Int] {
+        try state.withLock { (state) throws(NodeError) in
+            try keptPorts(&state).ports(of: owner).filter { !state.reserved.contains($0) && isFree($0) }
+        }
+    }
+
+    private func keptPorts(_ state: inout State) throws(NodeError) -> KeptPorts {
+        if let known = state.kept { return known }
+        var kept: KeptPorts = KeptPorts()
+        if let keptFile { kept = try KeptPorts(at: keptFile) }
+        state.kept = kept
+        return kept
+    }
+
     private func retiredPorts(_ state: inout State) -> [Int: Timestamp] {
         if let known = state.retired { return known }
         // An unreadable file is treated like a missing one: the next deletion writes it again.
@@ -100,20 +131,23 @@ public final class PortAllocator: Sendable {
 
     /// Allocates and reserves `count` free ports.
     ///
-    /// The search continues after the last allocated port, so a released port is reused last. Retired ports are used
-    /// only if there are too few others, the oldest first.
+    /// The search continues after the last allocated port, so a released port is reused last. Retired and kept ports
+    /// are used only if there are too few others, the oldest first.
     ///
     /// - Throws: `portsExhausted` if there are fewer free ports. No port is reserved then.
     public func allocate(_ count: Int) throws(NodeError) -> [Int] {
-        let taken = state.withLock { state -> [Int]? in
+        let taken = try state.withLock { (state) throws(NodeError) -> [Int]? in
             let retired = retiredPorts(&state)
+            let kept: [Int] = try keptPorts(&state).all
+            let spared: Set<Int> = Set(retired.keys).union(kept)
             var taken: [Int] = []
             var port = state.cursor
             for _ in range where taken.count < count {
-                if !state.reserved.contains(port), retired[port] == nil, isFree(port) { taken.append(port) }
+                if !state.reserved.contains(port), !spared.contains(port), isFree(port) { taken.append(port) }
                 port = port == range.upperBound ? range.lowerBound : port + 1
             }
-            for (port, _) in retired.sorted(by: { ($0.value, $0.key) < ($1.value, $1.key) })
+            let oldest: [Int] = retired.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)
+            for port in oldest + kept.filter({ retired[$0] == nil })
             where taken.count < count && range.contains(port) && !state.reserved.contains(port) && isFree(port) {
                 taken.append(port)
             }

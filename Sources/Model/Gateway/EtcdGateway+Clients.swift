@@ -26,6 +26,23 @@ extension EtcdGateway {
     /// Whether clients can be given its endpoints.
     package var isOpen: Bool { !status.endpoints.isEmpty && metadata.deletionTimestamp == nil }
 
+    /// Why requests to delete the record are rejected, as a clause; nil if they are not.
+    package var protectionFromDeletion: String? {
+        guard spec.deletionProtection ?? true else { return nil }
+        let connections: Int = status.instances.compactMap(\.connections).reduce(0, +)
+        if connections > 0 { return "it has \(connections.counted("connection")) of clients and is protected" }
+        if let time = status.lastClientTime { return "it had a client at \(time) and is protected" }
+        if let silent = status.instances.first(where: { $0.phase == .unknown && $0.startTime != nil }) {
+            return "\(silent.name) does not answer and may have clients, so it is protected"
+        }
+        return spec.deletionProtection == true ? "it is protected" : nil
+    }
+
+    /// The name under which machines keep the ports of removed instances.
+    ///
+    /// A gateway for another cluster has another one, so that former clients do not write to other data.
+    package var portOwner: String { "\(metadata.namespace)/\(metadata.name)/\(clusterName)" }
+
     /// Notes that the gateway serves a cluster, unless it has done so before.
     package mutating func noteServing(_ cluster: EtcdCluster, since time: Timestamp) {
         guard status.served[cluster.metadata.uid] == nil else { return }

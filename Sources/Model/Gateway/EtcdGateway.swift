@@ -124,6 +124,7 @@ public struct EtcdGatewaySpec: Structure {
     /// The URLs for clients, if they reach the instances through a name or a load balancer.
     public var advertisedURLs: [String] = []
     public var tls: GatewayTLS?
+    public var deletionProtection: Bool?
 
     public init() {}
 
@@ -136,7 +137,8 @@ public struct EtcdGatewaySpec: Structure {
         Field(
             "port", \.port,
             "The port of all instances; each then needs a machine of its own. By default, each instance gets a free "
-                + "port and keeps it. Needs rights in all namespaces.", .range(1...65535)),
+                + "port and keeps it, also if the gateway is deleted and created again. Needs rights in all namespaces.",
+            .range(1...65535)),
         Field("replicas", \.replicas, "The number of instances. Clients list the addresses of all.", .range(1...9)),
         Field(
             "routing", \.routing,
@@ -155,6 +157,10 @@ public struct EtcdGatewaySpec: Structure {
             "tls", \.tls,
             "Certificates that the cluster's authority cannot give. Without them, the gateway has TLS if its cluster has."
         ),
+        Field(
+            "deletionProtection", \.deletionProtection,
+            "Whether requests to delete the record are rejected. By default, only if it has had clients within a day.",
+            .protects(lowering: false)),
     ]
 }
 

@@ -8,6 +8,8 @@ public struct EtcdGatewayStatus: Structure {
     public var readyInstances: Int = 0
     public var instances: [GatewayInstanceStatus] = []
     public var observedTime: Timestamp?
+    /// When a client was last connected; nil if that is more than a day ago.
+    public var lastClientTime: Timestamp?
     /// When the first of the gateway's certificates expires.
     public var certificateExpires: Timestamp?
     public var findings: [Finding] = []
@@ -23,6 +25,7 @@ public struct EtcdGatewayStatus: Structure {
         Field("readyInstances", \.readyInstances, "The number of instances that serve."),
         Field("instances", \.instances, "The instances."),
         Field("observedTime", \.observedTime, "When the instances were last asked."),
+        Field("lastClientTime", \.lastClientTime, "When a client was last connected, if that was within a day."),
         Field("certificateExpires", \.certificateExpires, "When the first of the gateway's certificates expires."),
         Field("findings", \.findings, "The problems of the gateway and of its traffic."),
         Field("conditions", \.conditions, "The conditions of the gateway.", .keyed(by: "type")),

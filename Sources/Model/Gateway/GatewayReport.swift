@@ -14,6 +14,8 @@ public struct GatewayReport: Structure {
     /// Why a member does not answer, by its name.
     public var problems: [String: String] = [:]
     public var connections: Int = 0
+    /// The time since a client last closed its connection; nil if none has.
+    public var sinceLastClient: Duration?
     public var watches: Int = 0
     public var calls: Int = 0
     /// The number of calls and streams that wait for a member or for the end of a hold.
@@ -50,6 +52,7 @@ public struct GatewayReport: Structure {
         Field("reachable", \.reachable, "The members that answer."),
         Field("problems", \.problems, "Why a member does not answer."),
         Field("connections", \.connections, "The number of clients' connections."),
+        Field("sinceLastClient", \.sinceLastClient, "The time since a client last closed its connection."),
         Field("watches", \.watches, "The number of watches."),
         Field("calls", \.calls, "The number of open calls and streams."),
         Field("waiting", \.waiting, "The number of calls and streams that wait."),

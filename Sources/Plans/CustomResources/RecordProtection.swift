@@ -34,6 +34,7 @@ struct RecordProtection {
         if let former = gateway.route?.formerClusters.last(where: { cluster($0) != nil }) {
             return "it keeps the clients of \(former) at \(served.metadata.name), away from the former data"
         }
+        if !served.metadata.hasDeletedResource, let protection = gateway.protectionFromDeletion { return protection }
         // The Secrets of a cluster go with its resource.
         let rivals: [EtcdGateway] = facts.gateways.filter {
             $0.metadata.name != facts.name && !$0.metadata.hasDeletedResource

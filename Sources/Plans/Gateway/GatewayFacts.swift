@@ -12,7 +12,7 @@ package enum GatewayEffect: Equatable, Sendable {
     case releaseAbandonedHolds
     /// Asks the instances that have reported for their traffic; answers with its findings.
     case judgeTraffic
-    /// Asks the hosts whether they can take an instance; answers with their objections.
+    /// Asks the hosts whether they can take an instance; answers with their objections and the former ports.
     case askForRoom
     /// Allocates the ports that are missing; answers with the sites, and the objections of hosts that gave none.
     case allocatePorts([GatewayPlacer.Site])
@@ -37,6 +37,8 @@ package struct GatewayFacts: RoundFacts {
     package var problem: AccessProblem?
     /// Why a host cannot take a new instance, as the host itself or other records show, by its name.
     package var objections: [String: String] = [:]
+    /// The free ports that removed instances of the gateway have had, the latest first, by the name of the host.
+    package var formerPorts: [String: [Int]] = [:]
     /// When the first certificate in the configuration expires.
     package var certificateExpires: Timestamp?
     /// What the analysis of the traffic has found.

@@ -38,10 +38,15 @@ package struct GatewayPlacer {
         for _ in settled.count..<max(settled.count, gateway.spec.replicas) {
             let taken = settled.map(\.host) + sites.map(\.host)
             let fitting = facts.hosts.filter { objection(to: $0, besides: taken) == nil }
-            guard let host = fitting.min(by: { order($0, taken) < order($1, taken) }) else { break }
+            // Clients may still know the address of a removed instance.
+            let known: [HostView] = fitting.filter { formerPort(on: $0, besides: sites) != nil }
+            guard let host = (known.isEmpty ? fitting : known).min(by: { order($0, taken) < order($1, taken) }) else {
+                break
+            }
             // A host that starts together with the controller must not lose its instance to a neighbour.
             if taken.contains(host.name), facts.hosts.contains(where: \.isExpected) { break }
-            let port = gateway.spec.port ?? (host.pod == nil ? nil : PodNames.clientPort)
+            let port =
+                gateway.spec.port ?? (host.pod == nil ? formerPort(on: host, besides: sites) : PodNames.clientPort)
             sites.append(Site(host: host.name, address: address(on: host), port: port))
         }
         return sites
@@ -90,6 +95,13 @@ package struct GatewayPlacer {
     // MARK: Rules
 
     private var pool: String { gateway.spec.placement?.pool ?? "" }
+
+    private func formerPort(on host: HostView, besides sites: [Site]) -> Int? {
+        facts.formerPorts[host.name]?.first { port in
+            port == gateway.spec.port ?? port && !sites.contains { $0.host == host.name && $0.port == port }
+                && !gateway.status.instances.contains { $0.host == host.name && $0.port == port }
+        }
+    }
 
     private var hasLoopbackMembers: Bool {
         cluster.gatewayMembers.contains { HostName.isLoopback(MemberStatus.host(of: $0.endpoint) ?? "") }

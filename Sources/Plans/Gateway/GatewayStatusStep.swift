@@ -48,6 +48,7 @@ package enum GatewayStatusStep {
         step.record.status.endpoints = step.record.clientURLs
         step.record.status.readyInstances = step.record.stayingInstances.count { $0.phase == .serving }
         step.record.status.observedTime = now.wholeSeconds
+        step.record.status.lastClientTime = lastClientTime(after: gateway.status.lastClientTime, results, now: now)
         step.record.status.certificateExpires =
             facts.front == nil ? gateway.status.certificateExpires : facts.certificateExpires
         catchUp(with: results, facts, &step)
@@ -69,6 +70,17 @@ package enum GatewayStatusStep {
                 after: isWaiting ? .milliseconds(300) : interval, because: "the instances are asked again")
         }
         return step
+    }
+
+    /// When a client was last connected; nil if that is more than a day ago.
+    private static func lastClientTime(
+        after known: Timestamp?, _ results: [Int: GatewayResult], now: Timestamp
+    ) -> Timestamp? {
+        var times: [Timestamp?] = [known]
+        for case .report(let report) in results.values {
+            times.append(report.connections > 0 ? now : report.sinceLastClient.map { now - $0 })
+        }
+        return times.compactMap(\.self).filter { now - $0 < .seconds(86400) }.max()?.wholeSeconds
     }
 
     private static func observed(

@@ -24,6 +24,7 @@ extension RecordAdmission {
         do throws(StoreError) {
             switch kind {
             case EtcdCluster.kind: return protection(of: record)
+            case EtcdGateway.kind: return protection(ofGateway: record)
             case EtcdHost.kind: return try await residents(of: record)
             case EtcdHostPool.kind: return try await PoolRules(store: store).objection(toRemoving: record)
             case EtcdRelease.kind: return try await ReleaseRules(store: store).objection(toRemoving: record)
@@ -50,6 +51,15 @@ extension RecordAdmission {
         return "\(why); to delete it, run \(cluster.metadata.command("delete ec \(cluster.metadata.name) --unprotect"))"
     }
 
+    private func protection(ofGateway record: Value) -> String? {
+        guard let gateway = try? EtcdGateway(document: record) else { return nil }
+        // After the deletion of a custom resource, the mirror decides whether clients still need the gateway.
+        guard RecordOrigin(of: record)?.isDeleted != true || gateway.spec.deletionProtection == true,
+            let why = gateway.protectionFromDeletion
+        else { return nil }
+        return "\(why); to delete it, run \(gateway.metadata.command("delete eg \(gateway.metadata.name) --unprotect"))"
+    }
+
     /// Without its keys, the backups encrypted with them cannot be read.
     private func needers(ofSecret record: Value) async throws(StoreError) -> String? {
         guard let secret = try? Secret(document: record),
@@ -63,6 +73,10 @@ extension RecordAdmission {
 
     private func protectedContent(of record: Value) async throws(StoreError) -> String? {
         let name = record[path: "metadata", "name"]?.string ?? ""
+        for gateway in try await store.list(StoreQuery(EtcdGateway.kind, namespace: name)).records {
+            guard let why = protection(ofGateway: gateway.document) else { continue }
+            return "it contains EtcdGateway \"\(gateway.id.name)\": \(why)"
+        }
         let protected = try await store.list(StoreQuery(EtcdCluster.kind, namespace: name)).records
             .filter { protection(of: $0.document) != nil }
         guard let first = protected.first else { return try await neededKeys(in: name) }

@@ -68,6 +68,7 @@ enum GatewayFields {
                 .decided(["port": 2379, "replicas": 3, "placement": nil], by: placement),
             gateway.with(["placement": ["pool": "pods"], "resources": ["cpu": 1, "memory": "1Gi"]])
                 .decided(["resources": nil]) { record, _ in PoolUser(record, of: "pods").limits },
+            gateway.decided(["deletionProtection": true]) { record, _ in record.protectionFromDeletion },
             gateway.decided(["clusterRef": nil]) { record, _ in
                 var facts = GatewayFacts()
                 for name in ["orders", "other"] { facts.clusters[name] = GatewayRecords.cluster(name) }

@@ -60,6 +60,8 @@ final class TestMachine: MemberHost {
     func allocatePorts(_ count: Int) async throws -> [Int] { try answering().allocatePorts(count) }
     func reservePorts(_ ports: [Int]) async throws { try answering().reservePorts(ports) }
     func releasePorts(_ ports: [Int]) async throws { try answering().releasePorts(ports) }
+    func keepPort(_ port: Int, for owner: String) async throws { try answering().keepPort(port, for: owner) }
+    func keptPorts(for owner: String) async throws -> [Int] { try answering().keptPorts(for: owner) }
     func retirePorts(_ ports: [Int]) async throws { try answering().retirePorts(ports) }
     func portsInUse(among ports: [Int]) async throws -> [Int] { try answering().portsInUse(among: ports) }
     func connections(to urls: [String]) async throws -> [MemberConnections] {

@@ -130,12 +130,21 @@ struct GatewayRecordTests {
                 try await fixture.succeed("describe", "eg", "orders").contains("InstanceRestarted")
             }
 
-            try await fixture.succeed("delete", "eg", "orders")
+            let refusal = try await fixture.lodestone("delete", "eg", "orders")
+            #expect(refusal.status == 1 && refusal.errors.contains("delete eg orders --unprotect"), "\(refusal)")
+            try await fixture.succeed("delete", "eg", "orders", "--unprotect")
             try await eventually("the gateway is gone", timeout: .seconds(120)) {
                 try await fixture.record(EtcdGateway.self, "orders") == nil
             }
             #expect(runningGateways(under: home) == [])
             _ = try await Self.access("orders-client", at: members, fixture)
+
+            // Former clients reach a gateway that is created again.
+            try await fixture.succeed("expose", "orders", "--timeout", "4m", timeout: .seconds(300))
+            _ = try await fixture.wait(for: EtcdGateway.self, "orders", until: "has its former address") {
+                $0.status.endpoints == endpoints
+            }
+            try await Self.expect("first") { try await app.etcdctl("get", "app/key") }
         }
     }
 

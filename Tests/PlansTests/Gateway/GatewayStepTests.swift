@@ -47,6 +47,54 @@ struct GatewayStepTests {
         #expect(world.gateway == settled)
     }
 
+    @Test("A gateway is protected while it has clients, for a day after the last one, and while that is unknown")
+    func protection() {
+        let table: [(answer: GatewayResult, field: Bool?, reason: String?)] = [
+            (Self.report { _ in }, nil, nil),
+            (Self.report { _ in }, true, "it is protected"),
+            (Self.report { $0.connections = 2 }, nil, "it has 2 connections of clients and is protected"),
+            (Self.report { $0.connections = 2 }, false, nil),
+            (
+                Self.report { $0.sinceLastClient = .seconds(60) }, nil,
+                "it had a client at 2027-01-15T07:59:00Z and is protected"
+            ),
+            (Self.report { $0.sinceLastClient = .seconds(90000) }, nil, nil),
+            (.silent("no route"), nil, "orders-0 does not answer and may have clients, so it is protected"),
+        ]
+        for row in table {
+            var world = Self.serving(replicas: 1)
+            world.answers["a"] = row.answer
+            world.gateway.spec.deletionProtection = row.field
+            world.pass()
+            #expect(world.gateway.protectionFromDeletion == row.reason)
+        }
+        // A new process of the instance knows nothing of the last client.
+        var world = Self.serving(replicas: 1)
+        world.answers["a"] = Self.report { $0.connections = 1 }
+        world.pass()
+        world.answers = [:]
+        for (hours, isProtected) in [(23, true), (2, false)] {
+            world.now = world.now + .seconds(hours * 3600)
+            world.pass()
+            #expect((world.gateway.protectionFromDeletion != nil) == isProtected)
+        }
+    }
+
+    @Test("A gateway that is created again gets its former addresses, as far as their machines fit")
+    func formerAddresses() {
+        let table: [(former: [String: [Int]], endpoints: [String])] = [
+            (["b": [25001], "c": [25002]], ["10.0.0.2:25001", "10.0.0.3:25002"]),
+            (["c": [25003, 25002, 25001]], ["10.0.0.3:25003", "10.0.0.3:25002"]),
+            (["c": [25002], "local": [25001]], ["10.0.0.3:25002", "10.0.0.1:24000"]),
+        ]
+        for row in table {
+            var world = GatewayWorld()
+            world.facts.formerPorts = row.former
+            world.settle()
+            #expect(world.gateway.status.endpoints == row.endpoints.map { "https://\($0)" })
+        }
+    }
+
     @Test("New instances go where clients and members reach them")
     func placing() {
         func onLoopback(_ world: inout GatewayWorld, provider: Provider) {

@@ -78,7 +78,7 @@ public final class LocalHost: MemberHost {
         instances = GatewaySupervisor(below: root, program: options.program)
         ports = PortAllocator(
             range: options.ports, address: ListeningAddress.of(host: options.address),
-            file: "\(root.path)/.retired-ports")
+            file: "\(root.path)/.retired-ports", keptFile: "\(root.path)/.kept-ports")
         fetched = FetchedReleases(below: root)
         binaries = EtcdBinaries(
             directories: options.binaries, path: getenv("PATH").map { String(cString: $0) } ?? "",
@@ -129,6 +129,12 @@ public final class LocalHost: MemberHost {
 
     /// Releases the ports of deleted members.
     public func retirePorts(_ ports: [Int]) throws { try self.ports.retire(ports) }
+
+    /// Keeps the port of a gateway's instance for the next instance of the same owner.
+    public func keepPort(_ port: Int, for owner: String) throws { try ports.keep(port, for: owner) }
+
+    /// The free ports that are kept for an owner.
+    public func keptPorts(for owner: String) throws -> [Int] { try ports.kept(for: owner) }
 
     /// Permits the allocation of ports that were retired longer than `age` ago.
     func forgetPorts(retiredBefore age: Duration) throws { try ports.forgetRetired(olderThan: age) }

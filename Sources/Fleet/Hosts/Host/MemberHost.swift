@@ -51,6 +51,12 @@ public protocol MemberHost: Sendable {
     /// Releases the ports of deleted members, which are allocated again as late as possible.
     func retirePorts(_ ports: [Int]) async throws
 
+    /// Keeps the port of a gateway's instance for the next instance of the same owner.
+    func keepPort(_ port: Int, for owner: String) async throws
+
+    /// The free ports that are kept for an owner, the latest first.
+    func keptPorts(for owner: String) async throws -> [Int]
+
     /// The ports at which a process listens now.
     func portsInUse(among ports: [Int]) async throws -> [Int]
 

@@ -51,6 +51,12 @@ enum HostCalls {
         try await host.retirePorts(ports)
         return WireNothing()
     }
+    static let keepPort = HostCall("keep-port") { (host: Host, port: Int, owner: String) in
+        try await host.keepPort(port, for: owner)
+        return WireNothing()
+    }
+    static let keptPorts = HostCall("kept-ports") { (host: Host, owner: String) in try await host.keptPorts(for: owner)
+    }
     static let portsInUse = HostCall("ports-in-use") { (host: Host, ports: [Int]) in
         try await host.portsInUse(among: ports)
     }
@@ -198,16 +204,17 @@ enum HostCalls {
 
     /// The names of the calls that are refused if the controller or the agent is an `OutdatedProgram`.
     ///
-    /// These calls create the data of members. Version 1.3.0 cannot read every backup, and would ignore the quota and
-    /// the rights of a restore. The other calls are the same in 1.3.0, so members and gateways stay supervised
+    /// These calls create the data of members or keep the port of a gateway. Version 1.3.0 cannot read every backup,
+    /// and would ignore the quota and the rights of a restore. The other calls are the same in 1.3.0, so members and gateways stay supervised
     /// during an upgrade, in whichever order the programs are replaced.
     static let needingSupportedVersion: Set<String> = Set(
-        [stage.route, replay.route, extract.route, createData.route].map(\.name))
+        [stage.route, replay.route, extract.route, createData.route, keepPort.route, keptPorts.route].map(\.name))
 
     static let routes: [String: HostRoute] = {
         let all = [
             facts.route, installedVersions.route, installedVersion.route, objection.route, space.route,
             allocatePorts.route, reservePorts.route, releasePorts.route, retirePorts.route, portsInUse.route,
+            keepPort.route, keptPorts.route,
             ensureRunning.route, leaveAlone.route, observe.route, isRunning.route, stop.route, writeStacks.route,
             log.route, homes.route, examine.route, isUntouched.route, handOver.route, quarantine.route, destroy.route,
             quarantined.route, takeBack.route, purgeQuarantine.route, receivedBytes.route, receive.route, stage.route,

@@ -39,6 +39,14 @@ extension RemoteHost: MemberHost {
     /// Releases the ports of deleted members.
     public func retirePorts(_ ports: [Int]) async throws { _ = try await perform(HostCalls.retirePorts, ports) }
 
+    /// Keeps the port of a gateway's instance for the next instance of the same owner.
+    public func keepPort(_ port: Int, for owner: String) async throws {
+        _ = try await perform(HostCalls.keepPort, port, owner)
+    }
+
+    /// The free ports that are kept for an owner.
+    public func keptPorts(for owner: String) async throws -> [Int] { try await perform(HostCalls.keptPorts, owner) }
+
     /// The ports at which a process listens now.
     public func portsInUse(among ports: [Int]) async throws -> [Int] {
         try await perform(HostCalls.portsInUse, ports)

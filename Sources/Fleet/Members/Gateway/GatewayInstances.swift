@@ -93,9 +93,10 @@ package struct GatewayInstances: Sendable {
         }
     }
 
-    /// Ends an instance; its port is allocated again as late as possible.
+    /// Ends an instance; its host keeps the port for the gateway.
     package func remove(_ instance: GatewayInstanceStatus, of gateway: EtcdGateway) async -> GatewayResult {
         await call(instance.host, limit: Self.processLimit) { host in
+            try await host.keepPort(instance.port, for: gateway.portOwner)
             try await host.removeGateway(gateway.key(of: instance))
             try await host.retirePorts([instance.port])
             return .removed
@@ -112,6 +113,18 @@ package struct GatewayInstances: Sendable {
             return used.isEmpty ? nil : "has another process at port \(port)"
         } catch {
             return "cannot be asked (\(Self.text(of: error)))"
+        }
+    }
+
+    /// The free ports that hosts keep for a gateway, by their names; a host that gives no answer is missing.
+    package func formerPorts(of gateway: EtcdGateway, on names: [String]) async -> [String: [Int]] {
+        let owner: String = gateway.portOwner
+        return await withTaskGroup(of: (String, [Int]?).self) { group in
+            for name in names {
+                guard let host = hosts[name], !hosts.isSilent(name) else { continue }
+                group.addTask { (name, try? await Self.within(Self.margin) { try await host.keptPorts(for: owner) }) }
+            }
+            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
         }
     }
 

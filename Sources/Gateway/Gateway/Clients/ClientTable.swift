@@ -16,6 +16,8 @@ final class ClientTable {
     /// The failed handshakes that were logged since `loggedSince`; clients retry many times a second.
     private var logged: Set<String> = []
     private var loggedSince: Int64 = 0
+    /// When a client last closed its connection; one that connects only briefly is in no count.
+    private(set) var lastDeparture: Int64?
 
     init(loop: GatewayLoop, listener: SharedListener) {
         (self.loop, shared) = (loop, listener)
@@ -68,7 +70,10 @@ final class ClientTable {
         }
     }
 
-    func remove(_ connection: ClientConnection) { connections[connection.descriptor] = nil }
+    func remove(_ connection: ClientConnection) {
+        connections[connection.descriptor] = nil
+        if connection.hasGreeted { lastDeparture = loop.now }
+    }
 
     /// Logs a failed handshake: each cause once a minute for each client, and at most 20 in a minute.
     func noteFailure(_ failure: TLSFailure, of address: TrafficAddress) {

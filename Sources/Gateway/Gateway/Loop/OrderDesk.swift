@@ -222,6 +222,7 @@ final class OrderDesk {
         report.reachable = cluster.members.filter { $0.view.health == .up }.map(\.name)
         for member in cluster.members { report.problems[member.name] = member.problem ?? member.rejection }
         report.connections = loop.clients.count
+        report.sinceLastClient = loop.clients.lastDeparture.map { .seconds((loop.now - $0) / .second) }
         if order.action == .leases {
             report.renewedLeases = loop.renewals.ask(at: loop.now).map { LeaseID(signed: $0).text }
         }
