@@ -115,6 +115,8 @@ public struct EtcdClusterSpec: Structure {
     public var provider = Provider.local
     /// The etcd version to run; Local only.
     public var version: String?
+    /// The etcd version that a lower `version` may leave; Local only.
+    public var downgradeFrom: String?
     /// The number of voting members: 1, 3, 5 or 7; Local only.
     public var size: Int?
     /// Client URLs through which the members are found; Imported only.
@@ -170,6 +172,10 @@ public struct EtcdClusterSpec: Structure {
             "provider", \.provider,
             "Local: Lodestone runs the members on its machines. Imported: they run elsewhere.", .immutable),
         Field("version", \.version, "The etcd version to run, such as \"3.4.23\". Local only."),
+        Field(
+            "downgradeFrom", \.downgradeFrom,
+            "The etcd version that the cluster leaves for a lower spec.version. Local only. Without it, a lower version "
+                + "is rejected. It permits only the write that sets it, so it can stay in the manifest."),
         Field(
             "size", \.size,
             "The number of voting members: 1, 3, 5 or 7. Local only; 3 if not given. A new member joins as a "
@@ -289,6 +295,9 @@ public struct EtcdClusterSpec: Structure {
             } else if endpoints.isEmpty {
                 problem("version", .required, "must be given: the etcd version to run, such as \"3.4.23\"")
             }
+            if let downgradeFrom, EtcdVersion(downgradeFrom) == nil {
+                problem("downgradeFrom", .invalid, LikelyValue.problem(ofVersion: downgradeFrom))
+            }
             if let size, !Self.sizes.contains(size) {
                 problem("size", .unsupported, "\(size) is not supported; use 1, 3, 5 or 7")
             }
@@ -311,6 +320,7 @@ public struct EtcdClusterSpec: Structure {
                     "endpoints", .required, "must be given: at least one client URL, such as \"http://10.0.0.5:2379\"")
             }
             refuse(version != nil, "version")
+            refuse(downgradeFrom != nil, "downgradeFrom")
             refuse(restore != nil, "restore")
             refuse(bootstrap != nil, "bootstrap")
             refuse(size != nil, "size")

@@ -4,6 +4,8 @@
 public struct APIWarning: Sendable, Equatable {
     package enum Agent: String, Sendable {
         case unnamed = "-"
+        /// A dangerous effect of the write.
+        case effect
         /// What a dry run would do.
         case plan
         /// The state in which it would begin.
@@ -19,9 +21,10 @@ public struct APIWarning: Sendable, Equatable {
     }
 
     package static func plain(_ text: String) -> APIWarning { APIWarning(text, agent: .unnamed) }
+    package static func effect(_ effect: RecordEffect) -> APIWarning { APIWarning(effect.sentence, agent: .effect) }
     package static func plan(_ text: String) -> APIWarning { APIWarning("plan: \(text)", agent: .plan) }
     package static func now(_ text: String) -> APIWarning { APIWarning("now: \(text)", agent: .now) }
 
     /// Whether the line is the result of a dry run, and no warning.
-    package var isOutline: Bool { agent != .unnamed }
+    package var isOutline: Bool { agent == .plan || agent == .now }
 }

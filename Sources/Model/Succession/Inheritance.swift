@@ -16,6 +16,7 @@ public enum Inheritance {
     public static let table: [(field: String, rule: Rule)] = [
         ("provider", .own),
         ("version", .chosen),
+        ("downgradeFrom", .own),
         ("size", .chosen),
         ("endpoints", .own),
         ("endpointMap", .own),

@@ -1,11 +1,13 @@
 /// What an ``EtcdRollout`` changes in the spec of each cluster.
 public struct FleetChange: Structure {
     public var version: String?
+    public var downgrade: Bool?
     public var patch: Value?
 
     /// The fields of a cluster that a patch cannot contain, with the reasons.
     private static let barred: [(field: String, reason: String)] = [
-        ("version", "use spec.change.version"), ("provider", "it cannot change"), ("restore", "it cannot change"),
+        ("version", "use spec.change.version"), ("downgradeFrom", "use spec.change.downgrade"),
+        ("provider", "it cannot change"), ("restore", "it cannot change"),
         ("endpoints", "each cluster has its own"), ("paused", "a paused cluster applies no change"),
         ("hibernated", "a hibernated cluster cannot be observed"),
     ]
@@ -15,8 +17,12 @@ public struct FleetChange: Structure {
     public static let fields: [Field<FleetChange>] = [
         Field(
             "version", \.version,
-            "The etcd version, such as \"3.5.30\". Imported clusters are skipped. A rollout that upgrades a cluster "
-                + "skips those with a newer version; to downgrade, select only newer clusters."),
+            "The etcd version, such as \"3.5.30\". Imported clusters are skipped, and so are those with a newer "
+                + "version, unless spec.change.downgrade is true."),
+        Field(
+            "downgrade", \.downgrade,
+            "Whether clusters with a newer etcd get the version too. A rollout that upgrades a cluster still skips "
+                + "them, so select only newer clusters."),
         Field(
             "patch", \.patch,
             "A JSON merge patch of the clusters' spec: objects are merged, lists are replaced, and null removes a field. "
@@ -43,6 +49,9 @@ public struct FleetChange: Structure {
             problems.append(
                 FieldProblem(
                     path.appending("version"), .invalid, LikelyValue.problem(ofVersion: version)))
+        }
+        if downgrade == true, version == nil {
+            problems.append(FieldProblem(path.appending("downgrade"), .forbidden, "needs a version; remove it"))
         }
         guard let patch, !patch.isVacant else {
             return version == nil ? [FieldProblem(path, .required, "must have a version or a patch")] : problems

@@ -14,7 +14,7 @@ struct ReachFieldsTests {
     private static let inside: [String: String] = [
         "EtcdCluster": """
         spec: provider version size repair holdLimit hibernated paused deletionPolicy deletionProtection rehearseUpgrades
-        spec: bootstrap tls.enabled restore.storage.s3.lock.enabled
+        spec: downgradeFrom bootstrap tls.enabled restore.storage.s3.lock.enabled
         spec.backup: enabled copiedKey encryption.enabled log.enabled drill.enabled nodeFiles.enabled
         spec.backup: storage.s3.lock.enabled copies[].enabled copies[].storage.s3.lock.enabled
         spec.endpointMap[]: advertised
@@ -85,7 +85,7 @@ struct ReachFieldsTests {
         """,
         // Each write of a rollout is checked as one of its author.
         "EtcdRollout": """
-        spec: selector namespaces[] change.version change.patch approved[] skip[] acceptedStop paused aborted revert
+        spec: selector namespaces[] change.downgrade change.version change.patch approved[] skip[] acceptedStop paused aborted revert
         spec.waves[]: name selector percent atOnce soak approval windows[].schedule windows[].duration
         spec.stopWhen: lasting ignoredFindings[] slowerPercent slowerBy failedPercent fewerWritesPercent
         """,
