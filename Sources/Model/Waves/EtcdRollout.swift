@@ -5,7 +5,7 @@ public struct EtcdRollout: SpecifiedResource {
     public static let summary: String =
         "One change of many clusters, in waves: another etcd version, or a patch of the spec. It stops when changed "
         + "clusters get new findings, get slower or fail their clients, and it changes only clusters that its author "
-        + "may change."
+        + "may change. Without spec.change, it stays, and gives its waves to the changes in the clusters' own specs."
     public static let kind: Kind = Kind("EtcdRollout", plural: "etcdrollouts", shortNames: ["er"], reportsReady: true)
     /// The label of a cluster with a whole number: waves by percentage take clusters with lower numbers first.
     public static let importanceLabel: String = "lodestone.dev/importance"
@@ -39,7 +39,9 @@ public struct EtcdRollout: SpecifiedResource {
 
     public static let columns: [Column<EtcdRollout>] = [
         Column("Phase", "The phase of the rollout.") { .string($0.status.phase.rawValue) },
-        Column("Change", "The etcd version, and the fields that the patch changes.") { .string($0.spec.change.gist) },
+        Column("Change", "The etcd version, and the fields that the patch changes.") { record in
+            .string(record.spec.isStanding ? "from manifests" : record.spec.change.gist)
+        },
         Column("Wave", "The present wave, with its number.") { record in
             guard let index = record.status.waves.firstIndex(where: { $0.name == record.status.wave }) else {
                 return ""
@@ -88,7 +90,7 @@ public struct EtcdRolloutSpec: Structure {
     public var selector: [String: String] = [:]
     /// The namespaces of the clusters: the rollout's own if there are none, and all for `*`.
     public var namespaces: [String] = []
-    public var change: FleetChange = FleetChange()
+    private var givenChange: FleetChange?
     public var waves: [Wave] = []
     public var stopWhen: WaveStopRules = WaveStopRules()
     public var approved: [String] = []
@@ -101,26 +103,44 @@ public struct EtcdRolloutSpec: Structure {
 
     public init() {}
 
+    /// What the clusters get; empty for a standing rollout.
+    public var change: FleetChange {
+        get { givenChange ?? FleetChange() }
+        set { givenChange = newValue }
+    }
+
+    /// Whether the rollout has no change of its own, and paces the changes in the specs of its clusters.
+    public var isStanding: Bool { givenChange == nil }
+
     public static let fields: [Field<EtcdRolloutSpec>] = [
         Field(
             "selector", \.selector,
             "The labels that a cluster must have; all clusters if there are none. The clusters are selected once, at "
-                + "the start. A cluster that loses a label before its turn is skipped. Cannot change.", .atMost(32)),
+                + "the start. A cluster that loses a label before its turn is skipped. Cannot change. Without "
+                + "spec.change, the selector always applies, and can change.", .atMost(32)),
         Field(
             "namespaces", \.namespaces,
             "The namespaces of the clusters: the rollout's own if there are none, and all for \"*\". Everybody who can "
-                + "read the rollout sees the names of these clusters and why they wait. Cannot change.", .atMost(200)),
-        Field("change", \.change, "What the clusters get. Cannot change.", required: true),
+                + "read the rollout sees the names of these clusters and why they wait. Cannot change beside spec.change.",
+            .atMost(200)),
+        Field(
+            "change", \.givenChange,
+            "What the clusters get. Cannot change. Without it, the rollout is a standing one: the members of its "
+                + "clusters get a new version, args, tuning, resources or storage of their spec only in their wave."),
         Field(
             "waves", \.waves,
             "The groups of clusters, in their order; by default 1 %, 25 % and 100 %. Names, selectors and percentages "
-                + "cannot change.", .atMost(20)),
+                + "cannot change beside spec.change.", .atMost(20)),
         Field("stopWhen", \.stopWhen, "When the rollout stops by itself."),
-        Field("approved", \.approved, "The names of the waves that are approved.", .atMost(20)),
+        Field(
+            "approved", \.approved,
+            "The names of the waves that are approved. In a standing rollout, WAVE@ID with status.changeID.",
+            .atMost(20)),
         Field(
             "skip", \.skip,
             "The clusters that are left out, as NAME or NAMESPACE/NAME. A cluster that has the change already keeps "
-                + "it, also on the way back, and no longer stops the rollout. A skipped cluster stays skipped.",
+                + "it, also on the way back, and no longer stops the rollout. A skipped cluster stays skipped. "
+                + "In a standing rollout, it waits while it is in this list; with @ and its wantedSettings, only for these.",
             .atMost(2000)),
         Field(
             "acceptedStop", \.acceptedStop,
@@ -135,7 +155,7 @@ public struct EtcdRolloutSpec: Structure {
     ]
 
     func validate(at path: FieldPath) -> [FieldProblem] {
-        var problems = change.validate(at: path.appending("change"))
+        var problems = givenChange?.validate(at: path.appending("change")) ?? standingProblems(at: path)
         func problem(_ field: String, _ index: Int, _ reason: FieldProblem.Reason, _ message: String) {
             problems.append(FieldProblem(path.appending(field).appending(index), reason, message))
         }
@@ -143,7 +163,8 @@ public struct EtcdRolloutSpec: Structure {
             problem("namespaces", index, .invalid, "\"\(name)\" is not a valid namespace name; use \"*\" for all")
         }
         for (index, name) in skip.enumerated() {
-            let parts = name.split(separator: "/", omittingEmptySubsequences: false)
+            let cluster: Substring = name.prefix { $0 != "@" || !isStanding }
+            let parts = cluster.split(separator: "/", omittingEmptySubsequences: false)
             guard parts.count > 2 || !parts.allSatisfy({ ObjectMeta.isSubdomain(String($0)) }) else { continue }
             problem("skip", index, .invalid, "\"\(name)\" is not a cluster; write NAME or NAMESPACE/NAME")
         }
@@ -162,7 +183,7 @@ public struct EtcdRolloutSpec: Structure {
             covered = max(covered, wave.percent ?? 100)
         }
         let names = waves.map(\.name)
-        for (index, name) in approved.enumerated() where !names.contains(name) {
+        for (index, name) in approved.enumerated() where !isStanding && !names.contains(name) {
             problem(
                 "approved", index, .invalid, "\"\(name)\" is not a wave; use one of \(names.joined(separator: ", "))")
         }

@@ -31,6 +31,8 @@ public struct EtcdRolloutStatus: Structure {
     public var observedGeneration: Int64?
     /// The name of the present wave; empty after the last one.
     public var wave: String = ""
+    public var changeID: String = ""
+    public var division: String = ""
     public var counts: WaveCounts = WaveCounts()
     public var startTime: Timestamp?
     /// Since when the rollout waits for clusters or evidence without any progress.
@@ -53,6 +55,11 @@ public struct EtcdRolloutStatus: Structure {
         Field("message", \.message, "What the rollout does or waits for."),
         Field("observedGeneration", \.observedGeneration, "The generation of the spec that the status is based on."),
         Field("wave", \.wave, "The name of the present wave; empty after the last one."),
+        Field(
+            "changeID", \.changeID,
+            "The ID of the changes that a standing rollout works on. Each further change of a cluster gives a new one."),
+        Field(
+            "division", \.division, "A digest of the names, selectors and percentages of a standing rollout's waves."),
         Field("counts", \.counts, "The numbers of clusters by their state."),
         Field("startTime", \.startTime, "When the clusters were selected."),
         Field("stalledTime", \.stalledTime, "Since when the rollout waits for clusters or evidence without progress."),

@@ -53,6 +53,8 @@ public struct WaveCluster: Structure {
     public var message: String = ""
     /// The index of its patch in `formerValues`; a skipped or edited cluster has it only if it had the change.
     public var former: Int?
+    public var wantedSettings: String = ""
+    public var formerSettings: String = ""
     /// Its generation before the write; once it is changed, the last one that was checked for edits.
     public var generation: Int64?
     /// When it was first seen running with the change.
@@ -84,6 +86,8 @@ public struct WaveCluster: Structure {
             "former", \.former,
             "The index of the cluster's patch in status.formerValues. A skipped or edited cluster has it only if the "
                 + "rollout had changed it."),
+        Field("wantedSettings", \.wantedSettings, "In a standing rollout, a digest of the settings in the spec."),
+        Field("formerSettings", \.formerSettings, "In a standing rollout, a digest of the settings before the change."),
         Field("generation", \.generation, "The cluster's generation before the write, then the last one checked."),
         Field("changedTime", \.changedTime, "When the cluster was first seen running with the change."),
         Field("findings", \.findings, "The codes of the findings before the change, and of accepted ones."),

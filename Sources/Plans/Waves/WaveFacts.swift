@@ -18,10 +18,7 @@ package struct WaveFacts: Sendable {
     ///
     /// Only the younger of two rollouts waits, so they cannot wait for each other.
     package mutating func yield(_ own: EtcdRollout, to others: [EtcdRollout]) {
-        func rank(_ rollout: EtcdRollout) -> (Int64, String) {
-            (rollout.metadata.creationTimestamp?.secondsSinceEpoch ?? 0, rollout.displayName)
-        }
-        for other in others where !other.status.phase.isFinal && rank(other) < rank(own) {
+        for other in others where !other.status.phase.isFinal && other.isOlder(than: own) {
             // A user of one namespace must not learn the names of records in another one.
             let name = other.metadata.namespace == own.metadata.namespace ? other.metadata.name : ""
             let wave = other.status.waves.first { $0.name == other.status.wave }

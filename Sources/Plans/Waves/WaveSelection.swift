@@ -133,11 +133,6 @@ package struct WaveSelection {
 }
 
 extension EtcdRollout {
-    /// Whether a cluster has the labels of the selector and is in one of the namespaces.
-    func selects(_ cluster: EtcdCluster) -> Bool {
-        cluster.has(labels: spec.selector) && clusterNamespaces?.contains(cluster.metadata.namespace) ?? true
-    }
-
     /// The clusters of `spec.skip`, as `NAMESPACE/NAME`.
     var skips: [String] { spec.skip.map { $0.contains("/") ? $0 : "\(metadata.namespace)/\($0)" } }
 }
