@@ -96,6 +96,6 @@ public struct AccessTokenSpec: Structure {
             "The SHA-256 of the token as clients send it, lodestone_ included, in lower-case hexadecimal digits; "
                 + "cannot be changed. The token itself is never stored.", required: true),
         Field("expires", \.expires, "When the token expires; never if not given."),
-        Field("revoked", \.revoked, "Whether the token is revoked; this cannot be undone."),
+        Field("revoked", \.revoked, "Whether the token is revoked; this cannot be undone.", .decision),
     ]
 }

@@ -35,7 +35,8 @@ public struct ClusterStorage: Structure {
         Field(
             "quota", \.quota,
             "The database size at which etcd rejects writes; 2Gi if not given. It can be raised later: the "
-                + "members then restart one after the other. It cannot be less than the size of the database."),
+                + "members then restart one after the other. It cannot be less than the size of the database.",
+            .decision),
         Field(
             "walPath", \.walPath,
             "A directory on another disk, in which each member gets a directory for its write-ahead log. Use a "

@@ -51,6 +51,11 @@ extension Rule {
         }
     }
 
+    /// An operator decides the field with a command, and harm follows if a pipeline takes the decision back.
+    ///
+    /// So a manifest that omits the field keeps its value, unless the former manifest named it.
+    public static var decision: Rule { Rule(refine: { $0.isDecision = true }, { _ in nil }) }
+
     /// The field gives access, so a write that omits it removes it, also from a part that is kept.
     public static var grantsAccess: Rule { Rule(refine: { $0.grantsAccess = true }, { _ in nil }) }
 }

@@ -57,6 +57,8 @@ public struct Schema: Sendable, Equatable {
     public var declining: Protection.Declining = .never
     /// Whether the field lists users or rights.
     public var grantsAccess: Bool = false
+    /// Whether the field holds a decision of an operator, which a manifest that never named it leaves alone.
+    public var isDecision: Bool = false
 
     public init(_ shape: Shape, example: String? = nil, pattern: String? = nil, numbers: Shape? = nil) {
         self.shape = shape

@@ -93,8 +93,10 @@ public struct EtcdHostSpec: Structure {
     public static let fields: [Field<EtcdHostSpec>] = [
         Field("url", \.url, "The URL of `lodestone host` there; not given for the controller's own machine."),
         Field("zone", \.zone, "The zone, such as a rack or site; the members of a cluster are spread over zones."),
-        Field("unschedulable", \.unschedulable, "Whether the machine gets no new members (`lodestone host cordon`)."),
-        Field("drained", \.drained, "Whether its members move to other machines (`lodestone host drain`)."),
+        Field(
+            "unschedulable", \.unschedulable, "Whether the machine gets no new members (`lodestone host cordon`).",
+            .decision),
+        Field("drained", \.drained, "Whether its members move to other machines (`lodestone host drain`).", .decision),
         Field("pod", \.pod, "The pool and the record for which the machine is a Pod. Set by the controller."),
     ]
 }

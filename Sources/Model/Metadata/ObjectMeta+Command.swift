@@ -3,6 +3,8 @@ extension ObjectMeta {
     ///
     /// `words` is the command with its arguments, such as `describe ec orders`. Admission refuses to change the spec of a
     /// cluster that comes from a custom resource, so kubectl edits or patches that resource instead.
+    ///
+    /// If the next apply of the record's manifest would undo the command, it names the change of that manifest.
     public func command(_ words: ShellCommand) -> ShellCommand {
         if isFromCustomResource,
             let verb = ["edit", "patch"].first(where: { words.arguments.starts(with: [$0, "ec", name]) })
@@ -10,8 +12,12 @@ extension ObjectMeta {
             let rest: [String] = (verb == "patch" ? ["--type=merge"] : []) + words.arguments.dropFirst(3)
             return "kubectl -n \(namespace) \(verb) etcdcluster/\(name) \(rest)" as ShellCommand
         }
-        return "lodestone \(words) \(namespace.isEmpty || namespace == "default" ? [] : ["-n", namespace])"
-            as ShellCommand
+        var command: ShellCommand =
+            "lodestone \(words) \(namespace.isEmpty || namespace == "default" ? [] : ["-n", namespace])"
+        if isApplied, !isFromCustomResource {
+            command.manifestStep = CommandEffect(words.arguments, on: name)?.step(inManifestOf: self)
+        }
+        return command
     }
 
     /// Whether a custom resource in Kubernetes gives the record its spec.

@@ -271,12 +271,12 @@ public struct EtcdMigrationSpec: Structure {
             "How long after the cut-over the goal RolledBack is accepted. With methods Exact and Snapshot, the "
                 + "controller records the changes of the destination on its disk for this time, so that a rollback "
                 + "keeps all writes.",
-            .between(.zero, .seconds(365 * 86400))),
+            .between(.zero, .seconds(365 * 86400)), .decision),
         Field(
             "acceptedRisks", \.acceptedRisks,
             "The types of status.risks for which the cut-over does not wait: LeasesWithoutGateway, SourceWritable, "
                 + "DataNotMoved and NoWayBack. With LostWrites, a rollback does not wait for the way back, and leaves "
-                + "the newer writes in the destination."),
+                + "the newer writes in the destination.", .decision),
         Field(
             "wayBack", \.wayBack,
             "Whether the old source follows the destination during the rollback window, so that a rollback begins at "
@@ -288,17 +288,18 @@ public struct EtcdMigrationSpec: Structure {
             "failoverRevisionBump", \.failoverRevisionBump,
             "By how much a failover with method Exact increases the revision of the destination; all earlier revisions "
                 + "are compacted. 1000000000 if not given.",
-            .range(0...1_000_000_000_000)),
+            .range(0...1_000_000_000_000), .decision),
         Field(
             "failoverLosesWrites", \.failoverLosesWrites,
-            "Whether a failover leaves the newer writes of a source that still serves behind, instead of cutting over."),
+            "Whether a failover leaves the newer writes of a source that still serves behind, instead of cutting over.",
+            .decision),
         Field(
             "goal", \.goal,
             "The goal: Migrated; Cancelled, to end the migration before the cut-over; RolledBack, to return to the "
                 + "source "
                 + "after the cut-over; FailedOver, to let the destination serve now, with the data it has if the source "
-                + "is lost."),
-        Field("paused", \.paused, "Whether the migration starts no new phase; changes are still copied."),
+                + "is lost.", .decision),
+        Field("paused", \.paused, "Whether the migration starts no new phase; changes are still copied.", .decision),
     ]
 }
 

@@ -47,7 +47,9 @@ public struct MigrationCutover: Structure {
 
     public static let fields: [Field<MigrationCutover>] = [
         Field("mode", \.mode, "How the cut-over is started: Manual, Automatic, or Never for a standby."),
-        Field("approved", \.approved, "Whether a user approved the cut-over; \"lodestone migrate approve\" sets it."),
+        Field(
+            "approved", \.approved, "Whether a user approved the cut-over; \"lodestone migrate approve\" sets it.",
+            .decision),
         Field(
             "maxLag", \.maxLag, "How many revisions the destination may be behind when the cut-over starts.",
             .range(0...1_000_000)),
@@ -60,12 +62,12 @@ public struct MigrationCutover: Structure {
             "freeze", \.freeze,
             "How writes to the source are stopped. Alarm: etcd rejects changes because of an alarm. Gateway: only the "
                 + "source's gateways stop them. None: you stop all clients that write yourself. With etcd "
-                + "authentication, use Gateway or None. Gateways let writes wait in each case."),
+                + "authentication, use Gateway or None. Gateways let writes wait in each case.", .decision),
         Field(
             "source", \.source,
             "What happens to the source after the cut-over. Frozen: it is retired, so that no client uses it by "
                 + "mistake. Released: it accepts writes. Removed: it accepts writes, and the moved keys are deleted "
-                + "from it in batches; only with spec.selection."),
+                + "from it in batches; only with spec.selection.", .decision),
     ]
 }
 
@@ -88,6 +90,6 @@ public struct MigrationVerification: Structure {
                 + "generation and content.", .nonEmpty),
         Field(
             "accept", \.accept,
-            "The codes of differences that do not block the cut-over, as in status.proof, such as Leases."),
+            "The codes of differences that do not block the cut-over, as in status.proof, such as Leases.", .decision),
     ]
 }

@@ -57,7 +57,7 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
 
         /// Adds a command, or its arguments to the current command.
         public mutating func appendInterpolation(_ command: ShellCommand) {
-            if open == nil { done.append(command: command.arguments) } else { open?.appendInterpolation(command) }
+            if open == nil { done.append(command) } else { open?.appendInterpolation(command) }
         }
 
         /// Adds a value to the current argument of a command, or to the text with quotes for a shell.
@@ -103,7 +103,7 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
     public init(inOrder commands: [ShellCommand]) {
         for (index, command) in commands.enumerated() {
             append(text: index == 0 ? "" : index == commands.count - 1 ? ", then " : ", ")
-            append(command: command.arguments)
+            append(command)
         }
     }
 
@@ -135,6 +135,11 @@ public struct Remedy: Equatable, Sendable, ExpressibleByStringInterpolation, Cus
         guard !text.isEmpty else { return }
         if steps.last?.command.isEmpty != true { steps.append(Step()) }
         steps[steps.count - 1].text += text
+    }
+
+    private mutating func append(_ command: ShellCommand) {
+        append(command: command.arguments)
+        append(text: command.remark)
     }
 
     private mutating func append(command: [String]) {

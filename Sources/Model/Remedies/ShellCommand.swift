@@ -56,6 +56,8 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
 
     /// The program and its arguments, without any quoting.
     public var arguments: [String]
+    /// What a person must also do in a manifest, so that the next apply does not undo the command.
+    public internal(set) var manifestStep: String?
 
     public init(arguments: [String]) { self.arguments = arguments }
 
@@ -85,8 +87,11 @@ public struct ShellCommand: Hashable, Sendable, ExpressibleByStringInterpolation
     /// The command as one line for a shell, which has no backtick.
     public var line: String { arguments.map(Self.quoted).joined(separator: " ") }
 
-    /// The line in backticks, as it stands in a sentence.
-    public var description: String { "`\(line)`" }
+    /// The line in backticks, as it stands in a sentence, with the step for the manifest.
+    public var description: String { "`\(line)`\(remark)" }
+
+    /// The text that follows the command wherever it stands in a sentence.
+    var remark: String { manifestStep.map { " (\($0))" } ?? "" }
 
     /// The characters that mean nothing to a shell.
     private static let plain: Set<UInt8> = Set(

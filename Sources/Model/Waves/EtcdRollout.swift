@@ -135,23 +135,24 @@ public struct EtcdRolloutSpec: Structure {
         Field(
             "approved", \.approved,
             "The names of the waves that are approved. In a standing rollout, WAVE@ID with status.changeID.",
-            .atMost(20)),
+            .atMost(20), .decision),
         Field(
             "skip", \.skip,
             "The clusters that are left out, as NAME or NAMESPACE/NAME. A cluster that has the change already keeps "
                 + "it, also on the way back, and no longer stops the rollout. A skipped cluster stays skipped. "
                 + "In a standing rollout, it waits while it is in this list; with @ and its wantedSettings, only for these.",
-            .atMost(2000)),
+            .atMost(2000), .decision),
         Field(
             "acceptedStop", \.acceptedStop,
             "The number of the last stop (status.stop.number) after which the rollout may continue.",
-            .range(0...1_000_000)),
-        Field("paused", \.paused, "Whether no further cluster is changed for now. Changes under way continue."),
-        Field("aborted", \.aborted, "Whether the rollout ends permanently. Changed clusters stay so."),
+            .range(0...1_000_000), .decision),
+        Field(
+            "paused", \.paused, "Whether no further cluster is changed for now. Changes under way continue.", .decision),
+        Field("aborted", \.aborted, "Whether the rollout ends permanently. Changed clusters stay so.", .decision),
         Field(
             "revert", \.revert,
             "Whether the changed clusters get their former values back, the last wave first, without soak, approval "
-                + "or windows. A cluster whose former etcd version cannot read its data keeps the change."),
+                + "or windows. A cluster whose former etcd version cannot read its data keeps the change.", .decision),
     ]
 
     func validate(at path: FieldPath) -> [FieldProblem] {

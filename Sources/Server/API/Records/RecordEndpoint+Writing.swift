@@ -131,6 +131,9 @@ extension RecordEndpoint {
                 ownership.updated(document, from: current, by: parameters.manager), replacing: current, target)
             var warnings: [APIWarning] = checked.warnings.map(APIWarning.plain)
             if target.subresource != .status {
+                // It comes before others, because the headers have little room.
+                warnings += APIWarning.ofManifest(
+                    from: current, written: proposed, stored: document, of: target.kind, by: parameters.manager)
                 warnings += try await admit(document, replacing: current, target.kind, parameters)
             }
             do throws(StoreError) {
