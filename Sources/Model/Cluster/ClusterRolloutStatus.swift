@@ -44,4 +44,16 @@ extension EtcdCluster {
     ///
     /// It can have any value. The controller removes it when the change continues.
     public static let retryKey: String = "lodestone.dev/retry"
+
+    /// The annotation with which `upgrade` and rollouts ask for a lower etcd version, instead of `spec.downgradeFrom`.
+    ///
+    /// Its value is the generation that the write replaces, so it permits that write alone.
+    package static let downgradeKey: String = "lodestone.dev/downgrade"
+
+    /// The value of ``downgradeKey`` for a write that gives this record a version; nil if the version is not lower.
+    package func downgradePermit(for version: String?) -> String? {
+        guard let wanted = EtcdVersion(version ?? ""), let stored = EtcdVersion(spec.version ?? ""), wanted < stored
+        else { return nil }
+        return String(metadata.generation ?? 0)
+    }
 }

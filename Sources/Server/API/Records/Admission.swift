@@ -15,7 +15,10 @@ public struct Admission: Sendable {
     public var condition: @Sendable (_ new: Value, _ old: Value?, _ kind: Kind) -> WriteCondition? = { _, _, _ in nil }
     /// Returns warnings for the client about a record that can be written.
     public var warnings: @Sendable (_ new: Value, _ kind: Kind) async -> [String] = { _, _ in [] }
-    /// Returns what a change means for what already runs, as warnings; for a dry run, also what would be done.
+    /// Returns what a write does; `new` is nil for a deletion, and `old` for a creation.
+    public var effects: @Sendable (_ new: Value?, _ old: Value?, _ kind: Kind) async -> [RecordEffect] = { _, _, _ in []
+    }
+    /// Returns the risks of a change for what already runs, as warnings; for a dry run, also the order of its steps.
     public var consequences:
         @Sendable (_ new: Value, _ old: Value, _ kind: Kind, _ isTrial: Bool) async -> [APIWarning] = {
             _, _, _, _ in []
@@ -49,8 +52,11 @@ public struct Admission: Sendable {
 
     /// The warnings about a write that changes the spec: first those about the change, then those about the record.
     func allWarnings(_ new: Value, replacing old: Value?, _ kind: Kind, _ isTrial: Bool) async -> [APIWarning] {
-        guard let old else { return await (creationWarnings(new, kind) + warnings(new, kind)).map(APIWarning.plain) }
-        return await consequences(new, old, kind, isTrial) + warnings(new, kind).map(APIWarning.plain)
+        let dangers: [APIWarning] = await effects(new, old, kind).filter(\.dangerous).map(APIWarning.effect)
+        guard let old else {
+            return await dangers + (creationWarnings(new, kind) + warnings(new, kind)).map(APIWarning.plain)
+        }
+        return await dangers + consequences(new, old, kind, isTrial) + warnings(new, kind).map(APIWarning.plain)
     }
 
     /// No rules: every valid record can be written and deleted.
