@@ -76,9 +76,11 @@ final class HTTPExchange: Sendable {
 
     let state: Mutex<State>
     let exchanges: HTTPExchanges
+    private let bodyLimit: Int
 
     init(_ head: HTTPRequestHead, from connection: MicroHTTPConnection, in exchanges: HTTPExchanges) {
         self.exchanges = exchanges
+        bodyLimit = exchanges.options.bodyLimitsByPath[head.rawPath] ?? exchanges.options.bodyLimit
         state = Mutex(State(head: head, connection: connection))
     }
 
@@ -115,7 +117,7 @@ final class HTTPExchange: Sendable {
             state.bodySize += piece.count
             let held = exchanges.bodyBytes.add(piece.count, ordering: .relaxed).newValue
             state.isStarved = state.isStarved || held > exchanges.options.bodyMemory
-            if state.bodySize <= exchanges.options.bodyLimit, !state.isStarved {
+            if state.bodySize <= bodyLimit, !state.isStarved {
                 state.body.append(contentsOf: piece)
             } else {
                 state.body = []
@@ -134,7 +136,7 @@ final class HTTPExchange: Sendable {
         state.withLock { state in
             switch state.phase {
             case .receiving:
-                guard state.bodySize <= exchanges.options.bodyLimit else {
+                guard state.bodySize <= bodyLimit else {
                     return refuse(&state, 413, bodyTooLarge)
                 }
                 guard !state.isStarved else {
@@ -308,8 +310,8 @@ final class HTTPExchange: Sendable {
         exchanges.remove(self)
     }
 
-    private var discardLimit: Int { exchanges.options.bodyLimit * 4 }
-    private var bodyTooLarge: String { "the request body is larger than \(exchanges.options.bodyLimit) bytes" }
+    private var discardLimit: Int { bodyLimit * 4 }
+    private var bodyTooLarge: String { "the request body is larger than \(bodyLimit) bytes" }
 
     /// Answers a request without calling the handler.
     private func refuse(_ state: inout State, _ status: Int, _ text: String) -> Bool {

@@ -46,6 +46,8 @@ public struct HTTPServerOptions: Sendable {
     ///
     /// A larger one is answered with 413.
     public var bodyLimit = 4 << 20
+    /// The paths that have another limit than ``bodyLimit``.
+    public var bodyLimitsByPath: [String: Int] = [:]
     /// How long a connection may make no progress before it is closed, in whole seconds.
     ///
     /// Streams without data and requests that wait for their answer are not affected.
