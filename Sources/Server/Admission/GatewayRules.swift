@@ -43,7 +43,7 @@ struct GatewayRules {
             + (tls?.clientSecretRefs ?? []).map { ("clientSecretRefs", Optional($0)) }
         for case (let field, let reference?) in references {
             do throws(StoreError) {
-                guard try await store.expected(Secret.self, named: reference.name, in: metadata.namespace) == nil else {
+                guard try await store.find(Secret.self, named: reference.name, in: metadata.namespace) == nil else {
                     continue
                 }
                 warnings.append("spec.tls.\(field): Secret \"\(reference.name)\" does not exist yet")
@@ -59,10 +59,7 @@ struct GatewayRules {
         var warnings: [String] = []
         let name = policy.spec.gatewayRef.name
         // If the store does not answer, the write that follows reports it.
-        if let known = try? await store.list(EtcdGateway.self, in: policy.metadata.namespace),
-            !known.contains(where: { $0.metadata.name == name }),
-            PrecedingRecords.find(RecordID(EtcdGateway.kind, namespace: policy.metadata.namespace, name: name)) == nil
-        {
+        if (try? await store.find(EtcdGateway.self, named: name, in: policy.metadata.namespace) == nil) ?? false {
             warnings.append("spec.gatewayRef: EtcdGateway \"\(name)\" does not exist yet, so the policy has no effect")
         }
         for (index, rule) in policy.spec.rules.enumerated()

@@ -35,7 +35,7 @@ struct PoolRules {
                 name != old?[path: "spec", field, "pool"]?.string
             else { continue }
             let path = FieldPath("spec").appending(field).appending("pool")
-            guard let pool = try await store.expected(EtcdHostPool.self, named: name, in: "") else {
+            guard let pool = try await store.find(EtcdHostPool.self, named: name, in: "") else {
                 problems.append(
                     FieldProblem(path, .invalid, "there is no EtcdHostPool \"\(name)\"; an administrator creates it"))
                 continue

@@ -11,7 +11,7 @@ extension RecordAdmission {
         for (field, kind) in Self.references(in: new, kind) {
             let name = field.split(separator: ".").reduce(new as Value?) { $0?[String($1)] }?["name"]?.string ?? ""
             let id = RecordID(kind, namespace: namespace, name: name)
-            guard !name.isEmpty, PrecedingRecords.find(id) == nil else { continue }
+            guard !name.isEmpty else { continue }
             do throws(StoreError) {
                 _ = try await store.get(id)
             } catch {

@@ -74,8 +74,9 @@ public struct RecordAdmission: Sendable {
         guard kind == EtcdCluster.kind, let cluster = try? EtcdCluster(document: new) else { return warnings }
         for (field, name) in Self.secrets(of: cluster) {
             // If the store does not answer, the write that follows reports it.
-            let secret = try? await store.expected(Secret.self, named: name, in: cluster.metadata.namespace)
-            guard secret == .some(nil) else { continue }
+            let isMissing: Bool? =
+                try? await store.find(Secret.self, named: name, in: cluster.metadata.namespace) == nil
+            guard isMissing ?? false else { continue }
             warnings.append("\(field): Secret \"\(name)\" does not exist yet; the controller waits until it is created")
         }
         return warnings + RecordRules.warnings(of: cluster) + ResourceRules.warnings(of: cluster.spec)

@@ -25,16 +25,6 @@ extension RecordStore {
         }
     }
 
-    /// Reads a record for admission: one that precedes a dry run takes the place of the stored one.
-    public func expected<Object: Resource>(
-        _ type: Object.Type, named name: String, in namespace: String
-    ) async throws(StoreError) -> Object? {
-        guard let preceding = PrecedingRecords.find(RecordID(Object.kind, namespace: namespace, name: name)) else {
-            return try await find(type, named: name, in: namespace)
-        }
-        return try preceding.decoded(as: type)
-    }
-
     /// Returns all records of this type with these labels, in one or all namespaces; ordered by namespace and name.
     ///
     /// - Throws: `.invalid` when a stored document does not match the type.

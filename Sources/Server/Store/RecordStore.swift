@@ -129,6 +129,7 @@ public final class RecordStore: Sendable {
     ///
     /// - Throws: `.notFound`.
     public func get(_ id: RecordID) async throws(StoreError) -> Record {
+        if let proposed = try ProposedSet.current?.get(id) { return proposed }
         let (known, moment) = cache.lookup(id)
         switch known {
         case .present(let record): return record
@@ -147,10 +148,15 @@ public final class RecordStore: Sendable {
 
     /// Lists records at one revision.
     ///
-    /// With a limit, later pages are read at the revision of the first page.
+    /// With a limit, later pages are read at the revision of the first page. A ``ProposedSet`` has only one page.
     ///
     /// - Throws: `.expired` when the history no longer holds the revision of the first page.
     public func list(_ query: StoreQuery) async throws(StoreError) -> RecordList {
+        guard ProposedSet.current != nil else { return try await storedList(query) }
+        return RecordList(records: try await records(query), revision: revision, continuation: nil)
+    }
+
+    private func storedList(_ query: StoreQuery) async throws(StoreError) -> RecordList {
         try await reach(query.revision)
         return try await reader.list(
             query, after: query.continuation, limit: query.limit ?? .max, cache: cache, path: options.path)
@@ -158,13 +164,18 @@ public final class RecordStore: Sendable {
 
     /// Lists all records of a kind with at most one label, from memory if they were listed before.
     func records(_ query: StoreQuery) async throws(StoreError) -> [Record] {
+        guard let set = ProposedSet.current else { return try await storedRecords(query) }
+        return try await set.records(query, over: storedRecords)
+    }
+
+    private func storedRecords(_ query: StoreQuery) async throws(StoreError) -> [Record] {
         let isSimple = query.labels.isEmpty || query.labels.requirements.count == 1 && query.labels.indexed != nil
-        guard isSimple, query.fields.isEmpty, query.name == nil else { return try await list(query).records }
+        guard isSimple, query.fields.isEmpty, query.name == nil else { return try await storedList(query).records }
         let selection = RecordCache.Selection(
             kind: query.kind.tableName, namespace: query.namespace, label: query.labels.indexed)
         let (known, moment): ([Record]?, RecordCache.Moment) = cache.lookup(selection)
         if let known { return known }
-        let records: [Record] = try await list(query).records
+        let records: [Record] = try await storedList(query).records
         cache.keep(records, of: selection, ifStillAt: moment)
         return records
     }
@@ -186,7 +197,7 @@ public final class RecordStore: Sendable {
         let rows = try await reader.dependents(of: uid)
         var records: [Record] = []
         for row in rows { records.append(try row.record(from: cache, path: options.path)) }
-        return records
+        return ProposedSet.current.map { records.compactMap($0.future) } ?? records
     }
 
     /// Watches changes of records, from now on or from the revision of a list.
@@ -296,6 +307,11 @@ public final class RecordStore: Sendable {
         }
     }
 
+    /// Makes all writes of a set, given in any order, or none of them; a trial changes nothing.
+    public func commit(_ writes: [ProposedWrite], isTrial: Bool = false) async throws(StoreError) -> SetOutcome {
+        try await SetCommit(writer: writer, term: term).run(writes, isTrial: isTrial)
+    }
+
     /// Shows a newer status of a record without writing it, for a status that differs only in times and figures.
     ///
     /// All later reads return the new status, and all later writes of the record include it. The record keeps its
@@ -347,11 +363,9 @@ public final class RecordStore: Sendable {
         _ body: @Sendable (RecordTransaction, RecordDraft) throws(StoreError) -> Record
     ) async throws(StoreError) -> Record {
         let draft = try RecordDraft(document, kind: kind)
-        let preceding = isTrial ? try PrecedingRecords.drafts(before: draft.id) : []
         return try await writer.write(keep: !isTrial, term: term) { (transaction) throws(StoreError) in
-            for earlier in preceding { _ = try transaction.apply(earlier) }
             let record = try body(transaction, draft)
-            try condition?.check(record.id, in: transaction)
+            try condition?.check(record.id, among: StoredRecords(transaction))
             return record
         }
     }

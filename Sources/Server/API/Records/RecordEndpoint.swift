@@ -25,9 +25,7 @@ struct RecordEndpoint: Sendable {
         }
         // The form is checked first, so that a request that is refused for it changes nothing.
         let isPartial = try AcceptHeader(request).form == .metadata
-        let response = try await PrecededRequest.serve(request, target) { (request) async throws(APIStatus) in
-            try await perform(request, target)
-        }
+        let response = try await perform(request, target)
         return isPartial ? PartialRecord.answer(response, of: target.kind.kind) : response
     }
 

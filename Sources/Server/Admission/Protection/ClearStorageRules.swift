@@ -13,7 +13,7 @@ struct ClearStorageRules {
             guard let storage = backup.spec.storage, storage.isOutside, backup.spec.$encryption.isAbsent else {
                 return []
             }
-            let policy: BackupPolicy? = try await store.expected(
+            let policy: BackupPolicy? = try await store.find(
                 EtcdCluster.self, named: backup.spec.clusterRef.name, in: backup.metadata.namespace)?.spec.backup
             guard policy?.encryption == nil, !Self.uses(storage, policy) else { return [] }
             return [Self.problem("spec.encryption", storage, backup.metadata)]

@@ -76,6 +76,6 @@ struct SourceWarnings {
 
     private func find(_ name: String?, beside metadata: ObjectMeta) async throws(StoreError) -> EtcdCluster? {
         guard let name else { return nil }
-        return try await store.expected(EtcdCluster.self, named: name, in: metadata.namespace)
+        return try await store.find(EtcdCluster.self, named: name, in: metadata.namespace)
     }
 }

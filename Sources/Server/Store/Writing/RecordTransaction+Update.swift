@@ -13,6 +13,25 @@ extension RecordTransaction {
         return try save(draft, over: row)
     }
 
+    /// Makes an update that was decided on a state with the metadata `old`, and keeps what the controller wrote since.
+    ///
+    /// - Throws: `.conflict` if the record is being deleted since, or both have changed a label or an annotation.
+    func update(_ given: RecordDraft, since old: ObjectMeta, over row: Row) throws(StoreError) -> Record {
+        let present: ObjectMeta = row.draft.metadata
+        guard given.metadata.uid.isEmpty || given.metadata.uid == present.uid else {
+            throw .conflict(given.id, reason: .otherUID(expected: given.metadata.uid, found: present.uid))
+        }
+        var (draft, reverse): (RecordDraft, ObjectMeta) = (given, present)
+        Self.carry(from: old, to: present, into: &draft.metadata)
+        Self.carry(from: old, to: given.metadata, into: &reverse)
+        guard draft.metadata.labels == reverse.labels, draft.metadata.annotations == reverse.annotations,
+            old.deletionTimestamp == present.deletionTimestamp
+        else { throw .stale(given.id) }
+        draft.status = row.draft.status
+        try keepServerFields(of: row, in: &draft)
+        return try save(draft, over: row)
+    }
+
     /// Replaces only the status of a record.
     func updateStatus(_ given: RecordDraft) throws(StoreError) -> Record {
         let row = try existing(given.id)
@@ -56,14 +75,7 @@ extension RecordTransaction {
         guard row.draft.metadata.uid == given.metadata.uid else { throw .notFound(given.id) }
         var draft = row.draft
         draft.status = given.status
-        let new = given.metadata
-        Self.carry(from: old.labels, to: new.labels, into: &draft.metadata.labels)
-        Self.carry(from: old.annotations, to: new.annotations, into: &draft.metadata.annotations)
-        draft.metadata.finalizers.removeAll { old.finalizers.contains($0) && !new.finalizers.contains($0) }
-        for name in new.finalizers
-        where !old.finalizers.contains(name) && !draft.metadata.finalizers.contains(name) {
-            draft.metadata.finalizers.append(name)
-        }
+        Self.carry(from: old, to: given.metadata, into: &draft.metadata)
         // The pass may have found the status that only the memory has.
         if row.isFresh, draft.says(the: row.draft) { return try replace(row, with: draft) }
         return try save(draft, over: row)
@@ -73,6 +85,16 @@ extension RecordTransaction {
     func writeFresh(_ id: RecordID) throws(StoreError) {
         let row = try existing(id)
         if row.isFresh { _ = try replace(row, with: row.draft) }
+    }
+
+    /// Repeats the changes of labels, annotations and finalizers between two states in a third one.
+    private static func carry(from old: ObjectMeta, to new: ObjectMeta, into current: inout ObjectMeta) {
+        carry(from: old.labels, to: new.labels, into: &current.labels)
+        carry(from: old.annotations, to: new.annotations, into: &current.annotations)
+        current.finalizers.removeAll { old.finalizers.contains($0) && !new.finalizers.contains($0) }
+        for name in new.finalizers where !old.finalizers.contains(name) && !current.finalizers.contains(name) {
+            current.finalizers.append(name)
+        }
     }
 
     private static func carry(

@@ -55,11 +55,18 @@ final class RecordTransaction {
     func attempt<Result>(
         keep: Bool = true, _ body: (RecordTransaction) throws(StoreError) -> Result
     ) throws(StoreError) -> Result {
+        try attempt(keeping: { _ in keep }, body)
+    }
+
+    /// Runs `body`, and rolls back its changes when it throws or when its result is not one to keep.
+    func attempt<Result>(
+        keeping isKept: (Result) -> Bool, _ body: (RecordTransaction) throws(StoreError) -> Result
+    ) throws(StoreError) -> Result {
         let mark = Mark(revision: revision, changes: changes.count)
         try run("SAVEPOINT attempt")
         do {
             let result = try body(self)
-            if !keep { try rollBack(to: mark) }
+            if !isKept(result) { try rollBack(to: mark) }
             try run("RELEASE attempt")
             return result
         } catch {

@@ -53,6 +53,8 @@ actor RecordWriter {
 
     /// The number of changes after which a shared commit takes no further writes.
     private static let sharedLimit = 256
+    /// How often other controllers may be faster than a slow write.
+    private static let mostDefeats: Int = 4
 
     private let executor: BlockingExecutor
     let options: StoreOptions
@@ -133,13 +135,17 @@ actor RecordWriter {
     /// - Parameters:
     ///   - keep: whether to keep the changes; false for a dry run, whose changes are rolled back after `body` returns.
     ///   - term: the term in which the controller must still lead; nil if it need not lead.
+    ///   - ifUnwieldy: the result if the changes are too large for the shared log; nil to throw.
+    ///   - isSlow: whether `body` takes so long that other controllers may always be faster, which is unwieldy too.
     ///   - body: the reads and changes to perform; it runs again if another controller was faster.
     /// - Returns: the result of `body`.
     /// - Throws: the error of `body`, after its changes were rolled back; or the error of the commit.
     func write<Result: Sendable>(
-        keep: Bool = true, term: Int64? = nil, _ body: @Sendable (RecordTransaction) throws(StoreError) -> Result
+        keep: Bool = true, term: Int64? = nil, ifUnwieldy: Result? = nil, isSlow: Bool = false,
+        _ body: @Sendable (RecordTransaction) throws(StoreError) -> Result
     ) async throws(StoreError) -> Result {
         var isAlone = false
+        var defeats: Int = 0
         while true {
             while isBusy || batch.map({ $0.isClosed || isAlone }) ?? false { await turn() }
             let isLeader = batch == nil
@@ -162,8 +168,14 @@ actor RecordWriter {
             case .unseen(let revision):
                 try await reach(revision)
                 return try outcome.get()
-            case .overtaken(let revision): try await reach(revision)
+            case .overtaken(let revision):
+                // The second run of a dry run has seen all that was committed before its call.
+                if !keep, defeats > 0 { return try outcome.get() }
+                try await reach(revision)
+                defeats += 1
+                if isSlow, defeats >= Self.mostDefeats, let ifUnwieldy { return ifUnwieldy }
             case .tooLarge(let reason):
+                if isAlone, let ifUnwieldy { return ifUnwieldy }
                 guard !isAlone else { throw .invalid(nil, reason: "the change is too large: \(reason)") }
                 isAlone = true
             case .termEnded:

@@ -30,22 +30,37 @@ public struct WriteCondition: Sendable {
     /// Rejects a write that does not meet the condition.
     ///
     /// - Throws: `.refused`.
-    func check(_ id: RecordID, in transaction: RecordTransaction) throws(StoreError) {
-        let problems = try problems(StoredRecords(transaction))
+    func check(_ id: RecordID, among records: StoredRecords) throws(StoreError) {
+        let problems = try problems(records)
         guard problems.isEmpty else { throw .refused(id, problems) }
     }
 }
 
 /// All records as they are after a write, before its commit.
-public struct StoredRecords {
+///
+/// All conditions of a set of writes get the same object.
+public final class StoredRecords {
     private let transaction: RecordTransaction
+    private var answers: [String: any Sendable] = [:]
 
     init(_ transaction: RecordTransaction) {
         self.transaction = transaction
     }
 
+    /// Computes something from many records, once for all conditions that ask the same question.
+    public func once<Answer: Sendable>(
+        _ question: String, _ answer: () throws(StoreError) -> Answer
+    ) throws(StoreError) -> Answer {
+        if let kept = answers[question], let known = kept as? Answer { return known }
+        let found: Answer = try answer()
+        answers[question] = found
+        return found
+    }
+
     public func count(_ kind: Kind, in namespace: String) throws(StoreError) -> Int {
-        try transaction.count(kind, in: namespace)
+        try once("count \(kind.tableName) \(namespace)") { () throws(StoreError) in
+            try transaction.count(kind, in: namespace)
+        }
     }
 
     /// Returns the documents of a kind in a namespace, or all documents of a kind without namespaces.
@@ -55,6 +70,8 @@ public struct StoredRecords {
 
     /// Returns the document of this kind and name; nil if it does not exist.
     public func document(of kind: Kind, named name: String, in namespace: String = "") throws(StoreError) -> Value? {
-        try transaction.row(RecordID(kind, namespace: namespace, name: name))?.draft.document
+        try once("get \(kind.tableName) \(namespace)/\(name)") { () throws(StoreError) -> [Value] in
+            try transaction.row(RecordID(kind, namespace: namespace, name: name)).map { [$0.draft.document] } ?? []
+        }.first
     }
 }
