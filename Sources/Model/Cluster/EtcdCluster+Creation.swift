@@ -32,4 +32,28 @@ extension EtcdCluster {
         restore.without = metadata.annotations[Self.bootstrapWithoutKey]?.split(separator: ",").map(String.init) ?? []
         return restore
     }
+
+    /// The revision of an etcd cluster to which no client has ever written.
+    package static let unwrittenRevision: Int64 = 1
+
+    /// Whether the applied manifest names a field of the spec, so that the next apply would undo another value.
+    package func declares(_ names: String...) -> Bool { ManifestFields(of: metadata).contains(["spec"] + names) }
+
+    /// Whether a manifest describes the cluster without the migration that fills it.
+    package var isDeclaredDestination: Bool {
+        spec.restore?.migrationRef != nil && metadata.isApplied && !declares("restore")
+    }
+
+    /// Takes back what a migration has added to the record of a declared destination, except for protections.
+    package mutating func forgetMigration() {
+        var own: Value = spec.encoded
+        own["restore"] = .none
+        let fields: ManifestFields = ManifestFields(of: metadata)
+        for place in Inheritance.unprotectedPlaces(flags: status.source?.args ?? [])
+        where place.field != "auth" && !fields.contains(place.names) {
+            own = own.merging(patch: place.patch(to: .null))
+        }
+        var decoding: Decoding = Decoding()
+        spec = EtcdClusterSpec.decode(own, &decoding) ?? spec
+    }
 }

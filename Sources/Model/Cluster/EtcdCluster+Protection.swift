@@ -22,9 +22,7 @@ extension EtcdCluster {
         var inherited: [ResolvedRecord.KeptField] = []
         if let former = stored?["spec"] {
             if former[path: "restore", "inherit"] == true {
-                let flags: [Value] = stored?[path: "status", "source", "args"]?.array ?? []
-                inherited = Inheritance.keep(
-                    in: &spec, from: former, flags: flags.compactMap(\.string), without: dropped)
+                inherited = Inheritance.keep(inheritedPlaces(of: stored), in: &spec, from: former, without: dropped)
             }
         } else {
             for field in ["tls", "backup"] where dropped.contains(field) && spec[given: field] == .none {
@@ -37,10 +35,36 @@ extension EtcdCluster {
         var result: ResolvedRecord = ResolvedRecord(
             written, replacing: stored, spec: specSchema, isLocal: isLocal && (stored != .none || !awaitsSource))
         result.kept += inherited
+        if restore?[given: "migrationRef"] != .none { noteUndeclaredStorage(in: &result) }
         if spec[path: "backup", "log"]?[given: "retention"] == .none {
             limitLog(in: &result.document, replacing: stored)
         }
         return result
+    }
+
+    /// The settings of a stored copy that may come from its source.
+    ///
+    /// The destination of a migration loses a field that leaves its manifest, as an ordinary cluster does.
+    private static func inheritedPlaces(of stored: Value?) -> [Inheritance.Place] {
+        let flags: [Value] = stored?[path: "status", "source", "args"]?.array ?? []
+        let places: [Inheritance.Place] = Inheritance.unprotectedPlaces(flags: flags.compactMap(\.string))
+        var decoding: Decoding = .ignoringUnknownFields
+        guard stored?[path: "spec", "restore", "migrationRef"] != .none,
+            let metadata = ObjectMeta.decode(stored?["metadata"] ?? [:], &decoding)
+        else { return places }
+        let declared: ManifestFields = ManifestFields(of: metadata)
+        return places.filter { !declared.contains($0.names) }
+    }
+
+    /// Says what follows if only the record of a destination knows where its backups are.
+    private static func noteUndeclaredStorage(in result: inout ResolvedRecord) {
+        guard
+            result.document[path: "spec", "backup", "storage"] ?? BackupStorageSpec().encoded
+                != BackupStorageSpec().encoded,
+            let index = result.kept.firstIndex(where: { $0.path == "spec.backup" || $0.path == "spec.backup.storage" })
+        else { return }
+        result.kept[index].reason =
+            "although it is omitted; add it to the manifest, or a new controller starts the cluster empty"
     }
 
     /// Lets a change log for which the document names no retention reach as far back as the backups do.

@@ -226,7 +226,7 @@ public struct EtcdClusterSpec: Structure {
                 + "RestoreOrEmpty: it gets their latest state, with the key of spec.backup.encryption, and starts "
                 + "empty if there are none; it waits while the former cluster answers or writes. Empty: it starts "
                 + "empty. If not given, it waits beside backups that this controller never knew. Local only. It has "
-                + "no effect with spec.restore, or once the cluster has members."),
+                + "no effect with spec.restore, or once the cluster has members.", .protects()),
         Field(
             "restore", indirect: \._restore,
             "The backup that a new cluster is restored from. Local only; cannot be added later.", .protects()),

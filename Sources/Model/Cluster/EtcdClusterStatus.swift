@@ -79,6 +79,8 @@ public struct EtcdClusterStatus: Structure {
     @Indirect public var recovery: ClusterRecoveryStatus?
     public var hibernation: ClusterHibernationStatus?
     @Indirect public var retirement: ClusterRetirement?
+    package var markedIncarnation: String?
+    package var clearing: ClusterClearing?
     package var acceptances: [ClusterAcceptance] = []
     package var inheritedAuthSecret: String?
     public var inspections: [InspectionSummary] = []
@@ -128,6 +130,13 @@ public struct EtcdClusterStatus: Structure {
         Field(
             "retirement", indirect: \._retirement,
             "The move that has taken the clients to another cluster; missing unless the cluster is retired."),
+        Field(
+            "markedIncarnation", \.markedIncarnation,
+            "The incarnation that the backup storages show as retired, so that a new controller does not restore it."),
+        Field(
+            "clearing", \.clearing,
+            "How far the destination of a migration has given up its former members: Checking, Quarantining or Finished."
+        ),
         Field("drill", indirect: \._drill, "The trial restores of the cluster's backups."),
         Field("action", indirect: \._action, "The change to the members that the controller makes now or next."),
         Field(

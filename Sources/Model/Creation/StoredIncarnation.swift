@@ -24,6 +24,8 @@ package struct StoredIncarnation: Sendable, Equatable {
     package var missingKey: String?
     /// A client URL at which one of its members still answers.
     package var answering: String?
+    /// Whether a migration has moved its clients to another cluster.
+    package var isRetired: Bool = false
 
     package init(_ name: String, period: ClosedRange<Timestamp>) {
         self.name = name

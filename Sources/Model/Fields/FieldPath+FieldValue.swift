@@ -25,8 +25,12 @@ extension ResolvedRecord.KeptField: FieldValue {
         guard let path = FieldPath.decode(value["path"] ?? .null, &decoding),
             let lowering = String.decode(value["lowering"] ?? .null, &decoding)
         else { return nil }
-        return Self(path: path, lowering: lowering)
+        return Self(path: path, lowering: lowering, reason: value["reason"]?.string)
     }
 
-    public var encoded: Value { ["path": path.encoded, "lowering": .string(lowering)] }
+    public var encoded: Value {
+        var value: Value = ["path": path.encoded, "lowering": .string(lowering)]
+        value["reason"] = reason.map(Value.string)
+        return value
+    }
 }

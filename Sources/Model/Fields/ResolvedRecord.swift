@@ -11,10 +11,12 @@ public struct ResolvedRecord: Sendable {
         public let path: FieldPath
         /// What would end the protection, such as `spec.tls.enabled: false`.
         public let lowering: String
+        /// The clause that replaces the advice on lowering.
+        public var reason: String?
 
         /// The sentence for a user; `subject` names the records, with the verb.
         public func notice(_ subject: String = "the record keeps") -> String {
-            "\(subject) \(path), although it is omitted; to lower it, set \(lowering)"
+            "\(subject) \(path), " + (reason ?? "although it is omitted; to lower it, set \(lowering)")
         }
     }
 

@@ -73,6 +73,32 @@ public struct GatewayRoute: Structure {
 }
 
 extension EtcdGateway {
+    /// Keeps the cluster to which a migration has switched the gateway, if a write names one that the gateway has left.
+    public static func resolved(_ document: Value, replacing stored: Value?) -> ResolvedRecord {
+        var result: ResolvedRecord = ResolvedRecord(document)
+        guard let wanted = document[path: "spec", "clusterRef", "name"]?.string,
+            let stored, wanted != stored[path: "spec", "clusterRef", "name"]?.string,
+            var gateway = try? EtcdGateway(document: stored)
+        else { return result }
+        // The write may ask for a switch itself.
+        if let asked = document[path: "metadata", "annotations", GatewayRoute.key]?.string,
+            GatewayRoute(annotation: asked)?.epoch ?? 0 > gateway.route?.epoch ?? 0
+        {
+            gateway.metadata.annotations[GatewayRoute.key] = asked
+        }
+        guard let route = gateway.route, route.cause.reason == .migration, route.formerClusters.contains(wanted) else {
+            return result
+        }
+        result.document = document.merging(patch: ["spec": ["clusterRef": ["name": .string(route.cluster)]]])
+        result.kept = [
+            ResolvedRecord.KeptField(
+                path: "spec.clusterRef", lowering: "",
+                reason: "because \(route.cause) has moved the clients from \(wanted) to \(route.cluster); name "
+                    + "\(route.cluster) in the manifest")
+        ]
+        return result
+    }
+
     /// Sends the clients to another cluster once the record is stored, also to one that the gateway has left.
     ///
     /// - Parameters:

@@ -31,7 +31,8 @@ public struct ClusterRestore: Structure {
     public static let fields: [Field<ClusterRestore>] = [
         Field(
             "migrationRef", \.migrationRef,
-            "An EtcdMigration in the same namespace that copies the data from another cluster; the migration sets it."),
+            "An EtcdMigration in the same namespace that copies the data from another cluster; the controller sets it.",
+            .protects()),
         Field("backupRef", \.backupRef, "The EtcdBackup to restore, in the same namespace."),
         Field(
             "snapshot", \.snapshot,

@@ -93,26 +93,45 @@ public enum Inheritance {
         for case (let field, .inherited(let take)) in table where !dropped.contains(field) { take(&spec, source) }
     }
 
+    /// An inherited field of the spec, or one member of it.
+    struct Place {
+        let field: String
+        var part: String?
+
+        /// The name in `spec.restore.without`.
+        var name: String { field == "args" ? "args.\(part ?? "")" : field }
+        /// The names from the root of the record.
+        var names: [String] { ["spec", field, part].compactMap(\.self) }
+
+        func value(in spec: Value) -> Value? { part.map { spec[field]?[given: $0] } ?? spec[given: field] }
+
+        /// The merge patch that gives it a value in a spec.
+        func patch(to value: Value) -> Value { [field: part.map { [$0: value] } ?? value] }
+    }
+
+    /// What a copy inherits, apart from the fields whose own rules keep them; `flags` are those of the source.
+    static func unprotectedPlaces(flags: [String]) -> [Place] {
+        fields.filter { !["tls", "backup", "deletionProtection", "args", "storage"].contains($0) }.map {
+            Place(field: $0)
+        }
+            + [Place(field: "storage", part: "quota")] + flags.map { Place(field: "args", part: $0) }
+    }
+
     /// Adds the inherited fields that a later write of a copy omits, because its manifest has never had them.
     ///
-    /// `flags` are those of the source. Returns the fields that were added and differ from their defaults.
-    static func keep(in spec: inout Value, from stored: Value, flags: [String], without dropped: [String])
+    /// Returns the fields that were added and differ from their defaults.
+    static func keep(_ places: [Place], in spec: inout Value, from stored: Value, without dropped: [String])
         -> [ResolvedRecord.KeptField]
     {
         let defaults: Value = EtcdClusterSpec().encoded
-        // The rules of these fields keep them anyway.
-        let wholes: [String] = fields.filter {
-            !["tls", "backup", "deletionProtection", "args", "storage"].contains($0)
-        }
-        let places: [(name: String, field: String, part: String?)] =
-            wholes.map { ($0, $0, nil) } + [("storage", "storage", "quota")] + flags.map { ("args.\($0)", "args", $0) }
         var kept: [ResolvedRecord.KeptField] = []
-        for (name, field, part) in places where !dropped.contains(name) && !dropped.contains(field) {
-            func value(in spec: Value) -> Value? { part.map { spec[field]?[given: $0] } ?? spec[given: field] }
-            guard value(in: spec) == .none, let own = value(in: stored), own != value(in: defaults) else { continue }
-            spec = spec.merging(patch: [field: part.map { [$0: own] } ?? own])
-            let path: FieldPath = FieldPath(["spec", field, part].compactMap { $0.map { .member($0) } })
-            let lowering: String = field == "auth" ? "spec.auth.enabled: false" : "\(name) in spec.restore.without"
+        for place in places where !dropped.contains(place.name) && !dropped.contains(place.field) {
+            guard place.value(in: spec) == .none, let own = place.value(in: stored), own != place.value(in: defaults)
+            else { continue }
+            spec = spec.merging(patch: place.patch(to: own))
+            let path: FieldPath = FieldPath(place.names.map { .member($0) })
+            let lowering: String =
+                place.field == "auth" ? "spec.auth.enabled: false" : "\(place.name) in spec.restore.without"
             if own != Protection.refusal { kept.append(ResolvedRecord.KeptField(path: path, lowering: lowering)) }
         }
         return kept
