@@ -60,8 +60,11 @@ extension Advice {
     /// Returns the advice as text; a remedy that is only a command gets a line that can be pasted whole.
     func lines(after label: String, _ paint: Paint) -> [String] {
         let indent = String(repeating: " ", count: label.count)
-        let isCommand = remedySteps.steps.count == 1 && remedySteps.steps[0].text.isEmpty
-        let step = isCommand ? remedySteps.commands.first?.line : nil
-        return [label + paint(.yellow, message), "\(indent)Evidence: \(evidence)", indent + (step ?? remedy)]
+        var steps: [String] = [remedy]
+        if remedySteps.commands.count == 1, remedySteps.steps[0].text.isEmpty {
+            // Only the step for the manifest can follow the command.
+            steps = remedySteps.commands.map(\.line) + remedySteps.steps.dropFirst().map(\.text.trimmed)
+        }
+        return [label + paint(.yellow, message), "\(indent)Evidence: \(evidence)"] + steps.map { indent + $0 }
     }
 }

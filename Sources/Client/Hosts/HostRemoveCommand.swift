@@ -38,7 +38,7 @@ struct HostRemoveCommand: Command {
         }
         if isForced, !isDryRun {
             // The controller gives up a machine that does not answer only if its members may leave it.
-            _ = try await client.change(query) { (host: inout EtcdHost) in host.spec.drained = true }
+            _ = try await client.warning { _ in }.change(query) { (host: inout EtcdHost) in host.spec.drained = true }
         }
         _ = try await client.delete(query, dryRun: isDryRun, uid: host.metadata.uid)
         try session.console.print("\(host.document.reference) removed\(isDryRun ? " (dry run)" : "")")

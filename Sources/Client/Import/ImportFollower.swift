@@ -58,7 +58,7 @@ struct ImportFollower: Sendable {
             throw CommandFailure(
                 "this machine reaches the members, but the controller does not (\(message)); allow connections from "
                     + "the controller to \(places), or import with --wait=false, and then set spec.endpoints and "
-                    + "spec.endpointMap with \(connection.command("edit ec \(name)"))", code: .unreachable)
+                    + "spec.endpointMap with \(cluster.metadata.command("edit ec \(name)"))", code: .unreachable)
         case .otherCluster(let id):
             throw CommandFailure(
                 "the controller finds another cluster at \(places): \(id), not \(clusterID); import with "

@@ -105,6 +105,8 @@ struct DeleteCommand: Command {
     }
 
     private func unprotect(_ query: RecordQuery, _ client: APIClient) async throws {
+        // The record goes next, so this change does not belong in its manifest.
+        let client: APIClient = client.warning { _ in }
         switch query.kind {
         case EtcdCluster.kind:
             _ = try await client.change(query) { (cluster: inout EtcdCluster) in

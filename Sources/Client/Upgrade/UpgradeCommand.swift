@@ -88,11 +88,17 @@ struct UpgradeCommand: Command {
             let next =
                 isSame && Self.isStopped(stored)
                 ? "the change has stopped; to try again, run \(stored.metadata.command("upgrade \(cluster) --retry"))"
-                : "to follow it, run \(stored.metadata.command("upgrade \(cluster) --to \(wanted) --wait"))"
+                : "to follow it, run \(Self.following(stored))"
             try session.console.print("\(record.reference): \(start); \(next)")
             return .success
         }
         return try await follow(record, query, connection.client, session)
+    }
+
+    /// The command that waits for the stored version; it changes nothing, and so names no manifest.
+    private static func following(_ cluster: EtcdCluster) -> ShellCommand {
+        let plain: ObjectMeta = ObjectMeta(name: cluster.metadata.name, namespace: cluster.metadata.namespace)
+        return plain.command("upgrade \(plain.name) --to \(cluster.spec.version ?? "") --wait")
     }
 
     private static func isStopped(_ cluster: EtcdCluster) -> Bool {
@@ -109,7 +115,7 @@ struct UpgradeCommand: Command {
         let request: Value = .object([EtcdCluster.retryKey: .string("\(session.now())")])
         let record = try await client.patch(["metadata": ["annotations": request]], query)
         guard !waits else { return try await follow(record, query, client, session) }
-        let follow = stored.metadata.command("upgrade \(cluster) --to \(stored.spec.version ?? "") --wait")
+        let follow: ShellCommand = Self.following(stored)
         try session.console.print("\(record.reference): the change is tried again; to follow it, run \(follow)")
         return .success
     }

@@ -34,8 +34,7 @@ package struct Adoption: Equatable, Sendable {
         guard let first = incarnations.first else {
             throw refuse(
                 "no members of an earlier cluster with this name exist. To create a new cluster, run "
-                    + "\(metadata.command("edit ec \(metadata.name)")) and remove the annotation "
-                    + EtcdCluster.adoptionKey)
+                    + "\(metadata.command("annotate ec \(metadata.name) \(EtcdCluster.adoptionKey)-"))")
         }
         guard wish != "true" || incarnations.count == 1 else {
             throw refuse(

@@ -207,8 +207,7 @@ struct GatewayVerdict {
                     + "certificate logs no user in",
                 remedy: """
                     Turn TLS on at \(present). Or prepare all clients to connect without TLS, then run \
-                    \(gateway.metadata.command("edit eg \(name)")) and set the annotation \
-                    \(EtcdGateway.acceptedAuthority) to "\(present)".
+                    \(gateway.acceptance(ofAuthorityOf: present)).
                     """)
         }
         return Finding(
@@ -219,8 +218,7 @@ struct GatewayVerdict {
                 : "gateway \(name) still accepts clients without a certificate, although \(present) requires one",
             remedy: """
                 Give all clients a certificate of \(present), and let them trust its authority too. Then run \
-                \(gateway.metadata.command("edit eg \(name)")) and set the annotation \
-                \(EtcdGateway.acceptedAuthority) to "\(present)".
+                \(gateway.acceptance(ofAuthorityOf: present)).
                 """)
     }
 }
@@ -236,5 +234,12 @@ extension Finding {
                 Restore the controller's record store. If they are not needed, delete the directories with these \
                 names from members/.gateways in the machine's data directory, and stop the processes that name them.
                 """)
+    }
+}
+
+extension EtcdGateway {
+    /// The command after which the gateway trusts only the clients of a cluster.
+    func acceptance(ofAuthorityOf cluster: String) -> ShellCommand {
+        metadata.command("annotate eg \(metadata.name) \(Self.acceptedAuthority)=\(cluster) --overwrite")
     }
 }

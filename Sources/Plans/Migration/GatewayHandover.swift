@@ -66,8 +66,7 @@ package enum GatewayHandover {
             "GatewayWithoutTLS",
             "clients of gateway \(plain.metadata.name) connect without TLS, but \(name) has TLS, so the cut-over would "
                 + "lock them out; turn TLS on at \(plain.clusterName) first, or migrate to a new destination with --without tls. To turn it on with the cut-over, run "
-                + "\(plain.metadata.command("edit eg \(plain.metadata.name)")) and set the annotation "
-                + "\(EtcdGateway.acceptedAuthority) to \"\(name)\"", .again)
+                + "\(plain.acceptance(ofAuthorityOf: name))", .again)
     }
 
     /// Whether a migration may hold or seal the instances of a cluster's gateways, so that none may be added or released.

@@ -118,7 +118,7 @@ struct AdoptionTests {
 
     @Test("Nothing is adopted if the members are missing, foreign or of several etcd clusters")
     func refused() throws {
-        Self.expectRefusal(of: [], "true", "remove the annotation lodestone.dev/adopt")
+        Self.expectRefusal(of: [], "true", " lodestone.dev/adopt-")
         Self.expectRefusal(of: [try Self.candidate(0, data: false)], "true", "no members of an earlier cluster")
         Self.expectRefusal(
             of: [try Self.candidate(0, owner: "default/users")], "true", "belongs to orders-0 of default/users")
