@@ -140,8 +140,12 @@ extension ControllerService {
         }
         admission.creationWarnings = { new, kind in
             await CreationWarnings.warnings(new, of: kind) { namespace in
-                // A machine that does not answer must not hold up the creation.
-                (try? await withTimeLimit(.seconds(2)) { await current.deleted.all(in: namespace) }) ?? []
+                let all: [String: [DeletedCluster]] = await ProposedSet.once("deleted clusters") {
+                    // A machine that does not answer must not hold up the creation.
+                    let found = try? await withTimeLimit(.seconds(2)) { await current.deleted.all(in: nil) }
+                    return Dictionary(grouping: found ?? [], by: \.namespace)
+                }
+                return all[namespace] ?? []
             }
         }
         admission.predecessor = { new, kind in

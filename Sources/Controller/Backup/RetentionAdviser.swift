@@ -70,7 +70,10 @@ package struct RetentionAdviser: Sendable {
         guard let place = backup.status.storage else { return false }
         _ = try await access.reach.require(backup)
         do {
-            _ = try await archives.archive(place, with: access.secrets(of: backup)).manifest(of: backup.storedID)
+            // The storage is opened with the stored Secrets, not with those that are being admitted.
+            _ = try await ProposedSet.setAside {
+                try await archives.archive(place, with: access.secrets(of: backup)).manifest(of: backup.storedID)
+            }
             return true
         } catch let error as ArchiveError where error.code == .notFound {
             return false

@@ -24,7 +24,9 @@ struct GatewayRules {
         let (metadata, wanted) = (gateway.metadata, gateway.spec.clusterRef.name)
         var warnings: [String] = []
         // If the store does not answer, the write that follows reports it.
-        if var stored = try? await store.find(EtcdGateway.self, named: metadata.name, in: metadata.namespace) {
+        if var stored = try? await ProposedSet.stored(
+            EtcdGateway.self, named: metadata.name, in: metadata.namespace, of: store)
+        {
             stored.metadata.annotations.merge(metadata.annotations) { $1 }
             if let route = stored.route, route.formerClusters.contains(wanted) {
                 warnings.append(

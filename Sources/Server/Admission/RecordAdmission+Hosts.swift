@@ -13,11 +13,17 @@ extension RecordAdmission {
         }
         // A lost machine can be given up with the members that are still on it.
         if host.spec.drained, !host.status.answers { return nil }
-        let members = try await store.list(EtcdCluster.self).flatMap { cluster in
+        // The members of a cluster that is deleted at the same time are stopped later, through this record.
+        let clusters: [EtcdCluster] = try await ProposedSet.once("stored clusters") { () async throws(StoreError) in
+            try await ProposedSet.setAside { () async throws(StoreError) in try await store.list(EtcdCluster.self) }
+        }
+        let members = clusters.flatMap { cluster in
             cluster.hostedMembers.filter { $0.hostName == name }.map { "\($0.name) of \(cluster.displayName)" }
         }
         guard let first = members.first else {
-            return try await GatewayRules(store: store).objection(toRemovingHost: name)
+            return try await ProposedSet.setAside { () async throws(StoreError) -> String? in
+                try await GatewayRules(store: store).objection(toRemovingHost: name)
+            }
         }
         let others = members.count == 1 ? "" : " and \(members.count - 1) more"
         return "it runs \(first)\(others); first run `lodestone host drain \(shell: name)`"

@@ -12,7 +12,9 @@ extension RecordAdmission {
         guard var new = try? Secret(document: new), let shown = try? Secret(document: given), new.data != shown.data,
             new.metadata.annotations[Secret.deletionProtection] != "false"
         else { return [] }
-        let old = try await store.find(Secret.self, named: shown.metadata.name, in: shown.metadata.namespace) ?? shown
+        let old =
+            try await ProposedSet.stored(
+                Secret.self, named: shown.metadata.name, in: shown.metadata.namespace, of: store) ?? shown
         for (name, value) in shown.data where new.data[name] == value { new.data[name] = old.data[name] }
         guard (try? BackupKeyring(old)) != nil else { return [] }
         let permission =
@@ -40,12 +42,35 @@ extension RecordAdmission {
         return []
     }
 
+    /// The records of a namespace by the names of the Secrets that hold keys of their backups.
+    struct KeyUsers: Sendable {
+        var clusters: [String: [EtcdCluster]] = [:]
+        var backups: [String: [EtcdBackup]] = [:]
+    }
+
+    func keyUsers(in namespace: String) async throws(StoreError) -> KeyUsers {
+        try await ProposedSet.once("keys \(namespace)") { () async throws(StoreError) -> KeyUsers in
+            var users: KeyUsers = KeyUsers()
+            for cluster in try await store.list(EtcdCluster.self, in: namespace) {
+                var names: Set<String> = Set(cluster.backupCopies.flatMap(\.keySecrets))
+                if let name = cluster.spec.backup?.encryption?.secretRef.name { names.insert(name) }
+                for name in names { users.clusters[name, default: []].append(cluster) }
+            }
+            for backup in try await store.list(EtcdBackup.self, in: namespace) {
+                guard let encryption = backup.status.encryption ?? backup.spec.encryption else { continue }
+                users.backups[encryption.secretRef.name, default: []].append(backup)
+            }
+            return users
+        }
+    }
+
     /// The backups that need a key of a Secret, or any of its keys if `key` is nil; nil if there are none.
     func needers(of key: String?, in secret: Secret) async throws(StoreError) -> String? {
         let (name, namespace) = (secret.metadata.name, secret.metadata.namespace)
         let current = secret.text(BackupKeyring.currentEntry)?.split(whereSeparator: \.isWhitespace).first
         var needers: [String] = []
-        for cluster in try await store.list(EtcdCluster.self, in: namespace) {
+        let all: KeyUsers = try await keyUsers(in: namespace)
+        for cluster in all.clusters[name] ?? [] {
             // A copy can keep backups after their records are deleted.
             if let copy = cluster.backupCopies.first(where: { $0.keySecrets.contains(name) }) {
                 needers.append("EtcdCluster \"\(cluster.metadata.name)\" in the copy \(copy.name)")
@@ -56,9 +81,7 @@ extension RecordAdmission {
             guard key == nil || policy.log != nil || key == current.map({ String($0) }) else { continue }
             needers.append("EtcdCluster \"\(cluster.metadata.name)\"")
         }
-        for backup in try await store.list(EtcdBackup.self, in: namespace) {
-            let encryption = backup.status.encryption ?? backup.spec.encryption
-            guard encryption?.secretRef.name == name, backup.status.phase != .failed else { continue }
+        for backup in all.backups[name] ?? [] where backup.status.phase != .failed {
             guard key == nil || backup.status.keyID.isEmpty || backup.status.keyID == key else { continue }
             needers.append("EtcdBackup \"\(backup.metadata.name)\"")
         }

@@ -37,8 +37,10 @@ extension RecordAdmission {
                     let message = "must be given, because namespace \"\(name)\" has the quota \(key)"
                     problems.append(FieldProblem(quota.field, .required, message))
                 } else if raised.contains(quota) {
-                    let clusters = try records.documents(of: EtcdCluster.kind, in: name)
-                    let all = clusters.compactMap { try? EtcdCluster(document: $0) }.map(quota.use).reduce(0, +)
+                    let all = try records.once("use \(quota.rawValue) \(name)") { () throws(StoreError) in
+                        try records.documents(of: EtcdCluster.kind, in: name)
+                            .compactMap { try? EtcdCluster(document: $0) }.map(quota.use).reduce(0, +)
+                    }
                     guard all > allowed else { continue }
                     let message =
                         "exceeds the quota of namespace \"\(name)\": its members could use \(quota.text(all)), but "
@@ -70,7 +72,9 @@ extension RecordAdmission {
                 }
             }
             if isMore, let allowed = quota(Namespace.membersQuota) {
-                let all = try records.documents(of: kind, in: name).reduce(0) { $0 + Self.members($1) }
+                let all: Int = try records.once("members \(name)") { () throws(StoreError) -> Int in
+                    try records.documents(of: kind, in: name).reduce(0) { $0 + Self.members($1) }
+                }
                 if all > allowed {
                     problems.append(
                         Self.exceeded("spec.size", Namespace.membersQuota, all, of: allowed, name))

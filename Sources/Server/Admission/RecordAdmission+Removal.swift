@@ -22,22 +22,27 @@ extension RecordAdmission {
     public func objection(toRemoving record: Value, of kind: Kind) async -> String? {
         if let objection = OriginRules.objection(toRemoving: record, of: kind) { return objection }
         do throws(StoreError) {
-            switch kind {
-            case EtcdCluster.kind: return protection(of: record)
-            case EtcdGateway.kind: return protection(ofGateway: record)
-            case EtcdHost.kind: return try await residents(of: record)
-            case EtcdHostPool.kind: return try await PoolRules(store: store).objection(toRemoving: record)
-            case EtcdRelease.kind: return try await ReleaseRules(store: store).objection(toRemoving: record)
-            case Secret.kind:
-                if let objection = try await AuthorityRules(store: store).objection(toRemoving: record) {
-                    return objection
-                }
-                return try await needers(ofSecret: record)
-            case Namespace.kind: return try await protectedContent(of: record)
-            default: return nil
-            }
+            if let loss = try await loss(byRemoving: record, of: kind) { return loss }
+            return try await PruningRules(store: store).objection(toRemoving: record, of: kind)
         } catch {
             return "the controller cannot check whether data would be lost: \(error); try again"
+        }
+    }
+
+    private func loss(byRemoving record: Value, of kind: Kind) async throws(StoreError) -> String? {
+        switch kind {
+        case EtcdCluster.kind: return protection(of: record)
+        case EtcdGateway.kind: return protection(ofGateway: record)
+        case EtcdHost.kind: return try await residents(of: record)
+        case EtcdHostPool.kind: return try await PoolRules(store: store).objection(toRemoving: record)
+        case EtcdRelease.kind: return try await ReleaseRules(store: store).objection(toRemoving: record)
+        case Secret.kind:
+            if let objection = try await AuthorityRules(store: store).objection(toRemoving: record) {
+                return objection
+            }
+            return try await needers(ofSecret: record)
+        case Namespace.kind: return try await protectedContent(of: record)
+        default: return nil
         }
     }
 
@@ -88,17 +93,8 @@ extension RecordAdmission {
 
     /// The first Secret of a namespace whose keys backups need, with the remedy; nil if there is none.
     private func neededKeys(in namespace: String) async throws(StoreError) -> String? {
-        var names: Set<String> = []
-        for cluster in try await store.list(EtcdCluster.self, in: namespace) {
-            if let name = cluster.spec.backup?.encryption?.secretRef.name { names.insert(name) }
-            names.formUnion(cluster.backupCopies.flatMap(\.keySecrets))
-        }
-        for backup in try await store.list(EtcdBackup.self, in: namespace) {
-            if let encryption = backup.status.encryption ?? backup.spec.encryption {
-                names.insert(encryption.secretRef.name)
-            }
-        }
-        for name in names.sorted() {
+        let users: KeyUsers = try await keyUsers(in: namespace)
+        for name in Set(users.clusters.keys).union(users.backups.keys).sorted() {
             guard let secret = try await store.find(Secret.self, named: name, in: namespace),
                 let needers = try await needers(ofSecret: secret.document)
             else { continue }

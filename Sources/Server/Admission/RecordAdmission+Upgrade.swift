@@ -1,12 +1,13 @@
 import Members
 public import Model
 import Plans
+import Store
 
 /// The rules for changes of the etcd version and of the flags of a running Local cluster.
 extension RecordAdmission {
     /// The problems that forbid a change, found before any member is restarted.
     func upgradeProblems(_ new: EtcdCluster, replacing old: EtcdCluster) async -> [FieldProblem] {
-        guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions(for: old))
+        guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versionsOnce(for: old))
         else {
             return []
         }
@@ -17,7 +18,7 @@ extension RecordAdmission {
         changed.spec = new.spec
         // The controller tests the versions in between, and reports a binary that cannot be started.
         guard let version = change.path.steps.last ?? old.memberVersions.max(),
-            let objection = try? await etcd.objection(toFlagsOf: changed, by: version.description)
+            let objection = try? await etcd.objectionOnce(toFlagsOf: changed, by: version.description)
         else { return [] }
         let field = objection.flag.isEmpty ? FieldPath("spec.args") : FieldPath("spec.args").appending(objection.flag)
         return [FieldProblem(field, .invalid, objection.description)]
@@ -51,10 +52,30 @@ extension RecordAdmission {
             let old = try? EtcdCluster(document: old)
         else { return [] }
         let removals: [APIWarning] = Self.removedUsers(from: old, in: new).map(APIWarning.plain)
-        guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versions(for: old))
+        guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versionsOnce(for: old))
         else {
             return removals
         }
         return removals + (isTrial ? change.plan(watch: etcd.watch) : []) + change.warnings.map(APIWarning.plain)
+    }
+}
+
+/// The clusters of a set mostly have the same hosts and flags, and each answer costs a search or a start of etcd.
+extension InstalledEtcd {
+    func versionsOnce(for cluster: EtcdCluster) async -> HostVersions {
+        await ProposedSet.once("versions \(Self.hosts(of: cluster))") { await versions(for: cluster) }
+    }
+
+    func objectionOnce(toFlagsOf cluster: EtcdCluster, by version: String) async throws -> FlagObjection? {
+        var settings: MemberSettings = MemberSettings(of: cluster.spec)
+        settings.version = version
+        let flags: [String] = settings.flags.map { "\($0.key)=\($0.value)" }.sorted()
+        return try await ProposedSet.once("flags \(version) \(flags) \(Self.hosts(of: cluster))") {
+            () async throws -> FlagObjection? in try await objection(toFlagsOf: cluster, by: version)
+        }
+    }
+
+    private static func hosts(of cluster: EtcdCluster) -> [[String]] {
+        [cluster.plannedMembers, cluster.hostedMembers].map { Set($0.map(\.hostName)).sorted() }
     }
 }

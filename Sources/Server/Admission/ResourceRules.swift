@@ -13,10 +13,7 @@ struct ResourceRules {
         let hasNewLimits = new.spec.resources != nil && (isLarger || new.spec.resources != old?.spec.resources)
         let hasMoreFiles = storage.sharedMemory > (isLarger ? 0 : old?.appliedSpec.storage.sharedMemory ?? 0)
         guard hasNewLimits || hasMoreFiles else { return [] }
-        let hosts = try await store.readable(EtcdHost.self).objects.map {
-            HostView($0, isOwn: $0.metadata.name == HostName.own, isSilent: false, at: .now)
-        }
-        let ledger = ResourceLedger(try await store.readable(EtcdCluster.self).objects)
+        let (hosts, ledger): ([HostView], ResourceLedger) = try await ProposedSet.once("reservations", reservations)
         let (room, members) = (HostRoom(on: ledger.hosts(hosts, for: old ?? new)), old?.hostedMembers ?? [])
         func objection(toPlacing spec: EtcdClusterSpec) -> String? {
             isLarger || members.isEmpty ? room.objection(toPlacing: spec) : nil
@@ -31,6 +28,13 @@ struct ResourceRules {
         guard hasMoreFiles, let lack = room.objection(toStoring: storage, of: members) ?? objection(toPlacing: new.spec)
         else { return [] }
         return [FieldProblem("spec.storage.quota", .forbidden, lack)]
+    }
+
+    private func reservations() async throws(StoreError) -> ([HostView], ResourceLedger) {
+        let hosts: [HostView] = try await store.readable(EtcdHost.self).objects.map {
+            HostView($0, isOwn: $0.metadata.name == HostName.own, isSilent: false, at: .now)
+        }
+        return (hosts, ResourceLedger(try await store.readable(EtcdCluster.self).objects))
     }
 
     /// Warnings about limits and storage that are allowed but rarely intended.

@@ -1,3 +1,4 @@
+import Crypto
 import Model
 import Store
 
@@ -37,10 +38,13 @@ struct AccessGuard: Sendable {
 
     /// Returns the condition for a new token: no two tokens have the same digest, even if they are created at once.
     func condition(_ new: Value, replacing old: Value?, _ kind: Kind) -> WriteCondition? {
-        guard kind == AccessToken.kind, old == nil, let digest = new[path: "spec", "digest"] else { return nil }
+        guard kind == AccessToken.kind, old == nil, let digest = new[path: "spec", "digest"]?.string else { return nil }
         return WriteCondition { (records) throws(StoreError) in
-            let holders = try records.documents(of: kind).count { $0[path: "spec", "digest"] == digest }
-            return holders > 1 ? [Self.digestIsTaken] : []
+            let holders: [String: Int] = try records.once("digests") { () throws(StoreError) -> [String: Int] in
+                let all: [String] = try records.documents(of: kind).compactMap { $0[path: "spec", "digest"]?.string }
+                return Dictionary(all.map { ($0, 1) }, uniquingKeysWith: +)
+            }
+            return holders[digest, default: 0] > 1 ? [Self.digestIsTaken] : []
         }
     }
 
@@ -94,7 +98,7 @@ struct AccessGuard: Sendable {
     private func check(_ new: RoleBinding, _ old: RoleBinding?) throws(APIStatus) -> [String] {
         guard old?.spec != new.spec else { return [] }
         let name = new.metadata.name
-        guard let rules = index.policy.rules(ofRole: new.spec.role) else {
+        guard let rules = rules(ofRole: new.spec.role) else {
             // The binding would grant a role that is created later, with rights that are unknown now.
             try requireRights(Role.admin.spec.rules, in: "", for: RoleBinding.kind, name)
             return ["role \"\(new.spec.role)\" does not exist yet, so this binding grants nothing"]
@@ -103,6 +107,22 @@ struct AccessGuard: Sendable {
             try requireRights(rules, in: namespace, for: RoleBinding.kind, name)
         }
         return []
+    }
+
+    /// The rules of a role after the set in force; the rights of the user are always the stored ones.
+    private func rules(ofRole name: String) -> [RoleRule]? {
+        let id: RecordID = RecordID(Role.kind, namespace: "", name: name)
+        guard let set = ProposedSet.current, Self.problem(removing: id) == nil else {
+            return index.policy.rules(ofRole: name)
+        }
+        guard let proposed = set.record(id) else { return set.deletes(id) ? nil : index.policy.rules(ofRole: name) }
+        return (try? proposed.decoded(as: Role.self))?.spec.rules
+    }
+
+    /// Whether the set in force deletes the token with a digest.
+    private func isFreed(_ digest: String) -> Bool {
+        guard let set = ProposedSet.current, let token = Hex.decode(digest).flatMap(index.token) else { return false }
+        return set.deletes(RecordID(of: token))
     }
 
     private func check(_ new: AccessToken, _ old: AccessToken?) throws(APIStatus) -> [String] {
@@ -122,7 +142,7 @@ struct AccessGuard: Sendable {
             }
             guard problems.isEmpty else { throw invalid(AccessToken.kind, name, problems) }
             guard old.spec.expires != new.spec.expires else { return [] }
-        } else if isTaken(new.spec.digest) {
+        } else if isTaken(new.spec.digest), !isFreed(new.spec.digest) {
             throw invalid(AccessToken.kind, name, Self.digestIsTaken)
         }
         // The user may get more rights later, so holding the user's current rights is not enough: only a user with all

@@ -24,7 +24,11 @@ struct ClearStorageRules {
         var former: EtcdCluster? = old.flatMap { try? EtcdCluster(document: $0) }
         if old == nil {
             guard cluster.metadata.annotations[EtcdCluster.undeletionKey] == nil else { return [] }
-            former = try await SourceWarnings(store: store).source(of: cluster)
+            // Only a stored source uses a storage already.
+            if let source = try await SourceWarnings(store: store).source(of: cluster)?.metadata {
+                former = try await ProposedSet.stored(
+                    EtcdCluster.self, named: source.name, in: source.namespace, of: store)
+            }
         }
         let known: BackupPolicy? = former?.spec.backup?.encryption == nil ? former?.spec.backup : nil
         return policy.outsideStorages.filter { !Self.uses($0.storage, known) }.prefix(1).map {

@@ -91,7 +91,9 @@ public final class ReachControl: Sendable {
             case .address, .clusterID: needsClusters = true
             case .directory, .flag: needsPrecedents = true
             case .deletedCluster(let uid):
-                let deleted = await remains.deletedClusters().first { $0.uid == uid }
+                let deleted = await ProposedSet.once("remains") { await remains.deletedClusters() }.first {
+                    $0.uid == uid
+                }
                 reach.homes[subject] = deleted?.namespace
                 guard let deleted, deleted.namespace == namespace else { continue }
                 for own in Self.reusable(in: deleted.record) { reach.homes[own] = namespace }
@@ -102,16 +104,22 @@ public final class ReachControl: Sendable {
                 if found?.document[path: "metadata", "uid"]?.string == uid { reach.homes[subject] = namespace }
             }
         }
-        if needsClusters { reach.clusters = try await readClusters() }
-        if needsPrecedents { for subject in try await precedents(in: namespace) { reach.homes[subject] = namespace } }
+        if needsClusters { reach.clusters = try await ProposedSet.once("addresses", proposedClusters) }
+        guard needsPrecedents else { return reach }
+        let known: Set<Claim.Subject> = try await ProposedSet.once("precedents \(namespace)") {
+            () async throws(StoreError) in
+            // A record that is not stored yet would be its own precedent.
+            try await ProposedSet.setAside { () async throws(StoreError) in try await precedents(in: namespace) }
+        }
+        for claim in claims where known.contains(claim.subject) { reach.homes[claim.subject] = namespace }
         return reach
     }
 
     /// The directories and flags that records of a namespace have already, so that their copies may have them too.
-    private func precedents(in namespace: String) async throws(StoreError) -> [Claim.Subject] {
+    private func precedents(in namespace: String) async throws(StoreError) -> Set<Claim.Subject> {
         let clusters = try await store.list(EtcdCluster.self, in: namespace)
         let backups = try await store.list(EtcdBackup.self, in: namespace).compactMap { $0.status.storage?.path }
-        return backups.map { .directory($0) } + clusters.flatMap { Self.reusable(in: $0.document) }
+        return Set(backups.map(Claim.Subject.directory) + clusters.flatMap { Self.reusable(in: $0.document) })
     }
 
     private static func reusable(in cluster: Value) -> [Claim.Subject] {
@@ -123,12 +131,23 @@ public final class ReachControl: Sendable {
         }
     }
 
-    private func readClusters() async throws(StoreError) -> ManagedClusters {
+    /// The holders of addresses: all stored ones, which a set frees only later, and the clusters that it imports.
+    private func proposedClusters() async throws(StoreError) -> ManagedClusters {
+        guard let set = ProposedSet.current else { return try await readClusters() }
+        let imports: [EtcdCluster] = try await store.readable(EtcdCluster.self).objects.filter {
+            $0.spec.provider != .local && set.record(RecordID(of: $0)) != nil
+        }
+        return try await readClusters(adding: imports)
+    }
+
+    private func readClusters(adding proposed: [EtcdCluster] = []) async throws(StoreError) -> ManagedClusters {
         let time = ContinuousClock.now
-        let clusters = ManagedClusters(
-            try await store.readable(EtcdCluster.self).objects,
-            gateways: try await store.readable(EtcdGateway.self).objects, storeEndpoints: storeEndpoints)
-        recent.withLock { $0 = (clusters, time) }
+        let clusters = try await ProposedSet.setAside { () async throws(StoreError) -> ManagedClusters in
+            ManagedClusters(
+                try await store.readable(EtcdCluster.self).objects + proposed,
+                gateways: try await store.readable(EtcdGateway.self).objects, storeEndpoints: storeEndpoints)
+        }
+        if proposed.isEmpty { recent.withLock { $0 = (clusters, time) } }
         return clusters
     }
 

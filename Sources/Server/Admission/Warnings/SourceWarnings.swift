@@ -20,12 +20,13 @@ struct SourceWarnings {
 
     private func warnings(of cluster: EtcdCluster) async throws -> [String] {
         var copy = cluster
-        let stored = try await find(cluster.metadata.name, beside: cluster.metadata)
+        let stored = try await ProposedSet.stored(
+            EtcdCluster.self, named: cluster.metadata.name, in: cluster.metadata.namespace, of: store)
         copy.status = stored?.status ?? EtcdClusterStatus()
         // The members have TLS until the controller follows the new spec.
         copy.status.members = []
         var protection = copy.status.source
-        if stored == nil, let source = try await source(of: cluster) {
+        if stored == nil, let source = try await source(of: cluster), source.metadata.name != cluster.metadata.name {
             if copy.spec.restore?.inherit ?? false { copy.succeed(source, without: copy.spec.restore?.without ?? []) }
             protection = SourceProtection(SourceSettings(of: source), named: source.metadata.name)
         }

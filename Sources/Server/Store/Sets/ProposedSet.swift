@@ -1,4 +1,4 @@
-internal import Model
+public import Model
 import Synchronization
 
 /// The store as it would be after a set of writes, for the rules that admit them.
@@ -46,6 +46,15 @@ public final class ProposedSet: Sendable {
         _ body: () async throws(Failure) -> Output
     ) async throws(Failure) -> Output {
         try await choosing(nil, body)
+    }
+
+    /// Returns a record as it is stored, whether or not a set is in force; nil if there is none.
+    public static func stored<Object: Resource>(
+        _ type: Object.Type, named name: String, in namespace: String, of store: RecordStore
+    ) async throws(StoreError) -> Object? {
+        try await setAside { () async throws(StoreError) -> Object? in
+            try await store.find(type, named: name, in: namespace)
+        }
     }
 
     private static func choosing<Output, Failure: Error>(
