@@ -21,6 +21,7 @@ struct FleetRolloutAbortCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         try await target.change(in: session) { rollout in
+            try target.requireChange(of: rollout)
             guard !rollout.spec.revert else {
                 let pause = rollout.metadata.command("rollout pause \(target.name)")
                 throw CommandFailure("etcdrollout/\(target.name) is being reverted; to hold that, run \(pause)")

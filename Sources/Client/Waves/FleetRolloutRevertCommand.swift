@@ -33,6 +33,7 @@ struct FleetRolloutRevertCommand: Command {
     func run(in session: Session) async throws -> ExitCode {
         guard !isDryRun else { return try await preview(in: session) }
         let (record, connection) = try await target.change(mayBeOver: true, in: session) { rollout in
+            try target.requireChange(of: rollout)
             (rollout.spec.revert, rollout.spec.paused) = (true, false)
             return "gives its clusters their former values"
         }
@@ -49,6 +50,7 @@ struct FleetRolloutRevertCommand: Command {
     private func preview(in session: Session) async throws -> ExitCode {
         let (record, connection) = try await target.read(in: session)
         let rollout = try EtcdRollout(answer: record)
+        try target.requireChange(of: rollout)
         let status = rollout.status
         let client = connection.client.warning { _ in }
         var (table, code) = (TextTable(["CLUSTER", "FORMER VALUES", "NOTE"]), ExitCode.success)

@@ -9,7 +9,8 @@ struct FleetRolloutSkipCommand: Command {
     static let summary: String = "Leave clusters out of a rollout"
     static let discussion: String = """
         The rollout no longer changes these clusters, waits for them, or stops because of them. A cluster that has the
-        change already keeps it, also on the way back.
+        change already keeps it, also on the way back. In a rollout without a change of its own, the members of a skipped
+        cluster keep their settings until its spec changes again, or until you remove it from spec.skip.
         """
     static let operands: [Operand<FleetRolloutSkipCommand>] = [
         FleetRolloutTarget.operand.within(\.target),
@@ -30,14 +31,17 @@ struct FleetRolloutSkipCommand: Command {
         var clusters: [String] = []
         for text in self.clusters { clusters.append(try await RecordName.cluster(text, asking: client)) }
         try await target.change(in: session) { rollout in
-            let known = Set(rollout.status.clusters.map(\.name))
+            let known: [WaveCluster] = rollout.status.clusters
+            let present: Set<String> = Set(known.map { rollout.skip(of: $0) })
+            rollout.spec.skip.removeAll { $0.contains("@") && !present.contains($0) }
             for cluster in clusters {
                 let name = cluster.contains("/") ? cluster : "\(rollout.metadata.namespace)/\(cluster)"
-                guard known.contains(name) else {
+                guard let entry = known.first(where: { $0.name == name }) else {
                     let list = rollout.metadata.command("rollout status \(target.name) --all")
                     throw CommandFailure("etcdrollout/\(target.name) has no cluster \"\(name)\"; see \(list)")
                 }
-                if !rollout.spec.skip.contains(name) { rollout.spec.skip.append(name) }
+                let skip: String = rollout.skip(of: entry)
+                if !rollout.spec.skip.contains(skip) { rollout.spec.skip.append(skip) }
             }
             return "leaves out \(clusters.joined(separator: ", "))"
         }

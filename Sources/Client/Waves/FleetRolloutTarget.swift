@@ -43,13 +43,23 @@ struct FleetRolloutTarget: Sendable {
         var sentence = ""
         let record = try await connection.client.change(query(connection), dryRun: isDryRun) {
             (rollout: inout EtcdRollout) in
-            guard mayBeOver || !rollout.status.phase.isFinal else {
+            guard mayBeOver || rollout.spec.isStanding || !rollout.status.phase.isFinal else {
                 throw CommandFailure("etcdrollout/\(name) has ended: it is \(rollout.status.phase.rawValue)")
             }
             sentence = try change(&rollout)
         }
         try session.console.print("etcdrollout/\(name) \(sentence)\(isDryRun ? " (dry run)" : "")")
         return (record, connection)
+    }
+
+    /// Refuses what only a rollout with a change of its own can do.
+    ///
+    /// - Throws: `CommandFailure` for a standing rollout.
+    func requireChange(of rollout: EtcdRollout) throws {
+        guard rollout.spec.isStanding else { return }
+        throw CommandFailure(
+            "etcdrollout/\(name) has no change of its own. To undo a change, revert the manifests of the clusters and "
+                + "apply them. To hold it, run \(rollout.metadata.command("rollout pause \(name)"))")
     }
 
     /// Shows the progress until the rollout ends or stops.

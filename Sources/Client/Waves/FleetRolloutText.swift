@@ -16,6 +16,7 @@ struct FleetRolloutText {
     }
 
     private var change: String {
+        guard !rollout.spec.isStanding else { return "from the manifests of the clusters" }
         let change = rollout.spec.change
         return [change.version.map { "etcd \($0)" }, change.patch?.json].compactMap(\.self).joined(separator: ", ")
             .printable
@@ -48,7 +49,7 @@ struct FleetRolloutText {
         if own.name == status.wave { return status.phase.rawValue }
         if own.completionTime != nil { return "Passed" }
         if status.phase.isFinal || rollout.spec.revert { return own.startTime == nil ? "Not begun" : "Not passed" }
-        return wave.approval && !rollout.spec.approved.contains(wave.name) ? "Needs approval" : "Pending"
+        return rollout.lacksApproval(wave) ? "Needs approval" : "Pending"
     }
 
     private func clusters(listsAll: Bool) -> [String] {
@@ -82,7 +83,10 @@ struct FleetRolloutText {
 
     /// What a user can do now, in sentences.
     var advice: [String] {
-        let back = "To undo the change, run \(command("revert"))."
+        let back: String =
+            rollout.spec.isStanding
+            ? "To undo the change, revert the manifests of the clusters and apply them."
+            : "To undo the change, run \(command("revert"))."
         switch status.phase {
         case .stopped: return ["To accept this and continue, run \(command("resume")).", back]
         case .paused: return ["To continue, run \(command("resume"))."]

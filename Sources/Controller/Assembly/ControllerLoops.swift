@@ -62,6 +62,7 @@ public enum ControllerLoops {
         // People must hear of failures also while the records cannot be written.
         (inspections.continuesUnstored, notifiers.continuesUnstored) = (true, true)
         let notifying: NotifierReconciler = parts.makeNotifierReconciler()
+        let rollouts: WaveReconciler = parts.makeWaveReconciler()
         return [
             ControllerLoop(
                 parts.clusterReconciler, store: parts.store, wakeups: parts.wakeups,
@@ -70,6 +71,7 @@ public enum ControllerLoops {
                     .owned(EtcdInspection.kind, by: EtcdCluster.kind, when: verdicts), backups,
                     .owned(EtcdCluster.kind, by: EtcdCluster.kind, when: drills),
                     migrations, retirements, gateways, secrets(parts, of: EtcdCluster.kind), parts.budget.changes,
+                    WaveReader.turns,
                 ], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.inspectionReconciler, store: parts.store, wakeups: parts.wakeups,
@@ -91,8 +93,8 @@ public enum ControllerLoops {
                 parts.trafficPolicyReconciler, store: parts.store, wakeups: parts.wakeups, clock: ContinuousClock(),
                 logger: logger, metrics: metrics),
             ControllerLoop(
-                parts.makeWaveReconciler(), store: parts.store, wakeups: parts.wakeups, options: waves,
-                clock: ContinuousClock(), logger: logger, metrics: metrics),
+                rollouts, store: parts.store, wakeups: parts.wakeups, options: waves,
+                related: [rollouts.reader.edits], clock: ContinuousClock(), logger: logger, metrics: metrics),
             ControllerLoop(
                 parts.hostReconciler, store: parts.store, wakeups: parts.wakeups, options: hosts,
                 related: [releases(parts)],

@@ -26,11 +26,13 @@ extension DecisionStage: WorkedStage {
     static func facts(of cluster: EtcdCluster, in pass: ClusterPass, from parts: ClusterParts) async throws
         -> DecisionFacts
     {
-        DecisionFacts(
+        var facts: DecisionFacts = DecisionFacts(
             installed: await parts.installed.versions(for: cluster),
             upgrade: try await upgradeEvidence(of: cluster, from: parts),
             oldClients: parts.oldClients.board.verdict(on: cluster, at: pass.now),
             placement: parts.local.hosts.placement(for: cluster, at: pass.now))
+        if PacedChange(of: cluster) != nil { facts.rollouts = try await parts.store.readable(EtcdRollout.self).objects }
+        return facts
     }
 
     /// Collects what is known for a change of the etcd version.

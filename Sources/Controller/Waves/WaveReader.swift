@@ -1,3 +1,4 @@
+import ControllerRuntime
 import Inspectors
 import Members
 package import Model
@@ -20,15 +21,41 @@ package final class WaveReader: Sendable {
     private let writer: AuthoredWriter
     /// The last reads of clusters by their uid, and when a pass last needed them.
     private let reads: Mutex<[String: (reads: RecentReads, used: Timestamp)]> = Mutex([:])
+    /// The standing rollouts, as the last pass has seen them.
+    private let standing: Mutex<[RecordID]> = Mutex([])
 
     init(store: RecordStore, observations: ObservationBoard, installed: InstalledEtcd, writer: @escaping AuthoredWriter)
     {
         (self.store, self.observations, self.installed, self.writer) = (store, observations, installed, writer)
     }
 
+    /// An edit of a cluster concerns the standing rollouts.
+    var edits: RelatedRecords {
+        let filter: ChangeFilter = ChangeFilter { old, new in
+            ["generation", "labels"].contains { old[path: "metadata", $0] != new[path: "metadata", $0] }
+        }
+        return RelatedRecords(EtcdCluster.kind, when: filter) { [self] _ in standing.withLock { $0 } }
+    }
+
+    /// A turn in a standing rollout concerns its cluster.
+    static let turns: RelatedRecords = RelatedRecords(
+        EtcdRollout.kind, when: ChangeFilter { clustersWithTurn(in: $0) != clustersWithTurn(in: $1) }
+    ) { clustersWithTurn(in: $0.document) }
+
+    private static func clustersWithTurn(in rollout: Value) -> [RecordID] {
+        let waves: [Value] = rollout[path: "status", "waves"]?.array ?? []
+        let states: [String?] = [WaveClusterState.changing.rawValue, WaveClusterState.reverting.rawValue]
+        return waves.flatMap { $0["clusters"]?.array ?? [] }.compactMap { entry in
+            guard entry["wantedSettings"] != nil, entry["generation"] != nil, states.contains(entry["state"]?.string),
+                let parts = entry["name"]?.string?.split(separator: "/"), parts.count == 2
+            else { return nil }
+            return RecordID(EtcdCluster.kind, namespace: String(parts[0]), name: String(parts[1]))
+        }
+    }
+
     /// The new record of a dry run with its status: the waves, each cluster's path, and every obstacle.
     package func preview(_ record: Record) async throws(StoreError) -> Record {
-        guard let rollout = try? EtcdRollout(document: record.document) else { return record }
+        guard let rollout = try? EtcdRollout(document: record.document), !rollout.spec.isStanding else { return record }
         var document = record.document
         document["status"] = try await plan(of: rollout).encoded
         return Record(id: record.id, revision: record.revision, document: document)
@@ -69,10 +96,21 @@ package final class WaveReader: Sendable {
     func facts(for rollout: EtcdRollout) async throws(StoreError) -> WaveFacts {
         let namespace = rollout.clusterNamespaces.flatMap { $0.count == 1 ? $0.first : nil }
         let names = Set(rollout.status.clusters.map(\.name))
-        // A cluster whose record cannot be read must not count as deleted, so that fails the pass.
-        let clusters = try await store.list(EtcdCluster.self, in: namespace).filter {
-            rollout.status.startTime == nil || names.contains($0.displayName)
+        let rollouts: [EtcdRollout] = try await store.readable(EtcdRollout.self).objects
+        standing.withLock { known in
+            known = rollouts.filter(\.spec.isStanding).map {
+                RecordID(EtcdRollout.kind, namespace: $0.metadata.namespace, name: $0.metadata.name)
+            }
         }
+        // A cluster whose record cannot be read must not count as deleted, so that fails the pass.
+        let clusters = try await store.list(EtcdCluster.self, in: namespace).filter { cluster in
+            guard rollout.spec.isStanding else {
+                return rollout.status.startTime == nil || names.contains(cluster.displayName)
+            }
+            return rollouts.pacer(of: cluster)?.displayName == rollout.displayName
+                && (names.contains(cluster.displayName) || PacedChange(of: cluster) != nil)
+        }
+        guard !clusters.isEmpty else { return WaveFacts() }
         let inspections = try await store.list(EtcdInspection.self, in: namespace).filter { !$0.spec.suspend }
         let backups = try await store.list(EtcdBackup.self, in: namespace)
         let now = Timestamp.now
@@ -101,7 +139,7 @@ package final class WaveReader: Sendable {
                     isRequested: requested.contains("\(own.namespace)/\(run.name)"))
             }
         }
-        facts.yield(rollout, to: try await store.readable(EtcdRollout.self).objects)
+        facts.yield(rollout, to: rollouts)
         return facts
     }
 

@@ -20,12 +20,15 @@ package enum FleetRolloutFindings {
         let show = metadata.command("rollout status \(name)")
         let present = status.waves.first { $0.name == status.wave }?.clusters ?? []
         if status.phase == .stopped, let stop = status.stop {
+            let back: String =
+                rollout.spec.isStanding
+                ? "in the manifests of the clusters" : "with \(metadata.command("rollout revert \(name)"))"
             var finding = Finding(
                 .fleetRolloutStopped, .warning,
                 "EtcdRollout \(name) has stopped because of this cluster: \(stop.message)",
                 remedy: """
                     Run \(show). Then continue with \(metadata.command("rollout resume \(name)")), or undo the change \
-                    with \(metadata.command("rollout revert \(name)")).
+                    \(back).
                     """)
             finding.since = stop.time
             // The finding must not end with the cluster that caused it, which a user may delete.

@@ -154,7 +154,7 @@ extension CheckupEvidence {
         func isRecent(_ start: Timestamp?) -> Bool { start.map { now - $0 < Self.workLimit } ?? false }
         // Clients that still connect in the old way can delay a change for days, while no member changes.
         if let progress = status.conditions[.progressing], progress.status == .true,
-            !["WaitingForClients", ClusterDisruption.waitReason].contains(progress.reason),
+            !["WaitingForClients", ClusterDisruption.waitReason, EtcdRollout.waitReason].contains(progress.reason),
             isRecent(progress.lastTransitionTime)
         {
             return "the controller changes members"

@@ -8,6 +8,8 @@ package struct DecisionFacts {
     package var upgrade: UpgradeEvidence
     package var oldClients: OldClients
     package var placement: Placement
+    /// The rollouts of all namespaces; they are read only if the members lack settings of the spec.
+    package var rollouts: [EtcdRollout] = []
 
     package init(installed: HostVersions, upgrade: UpgradeEvidence, oldClients: OldClients, placement: Placement) {
         (self.installed, self.upgrade, self.oldClients, self.placement) = (installed, upgrade, oldClients, placement)

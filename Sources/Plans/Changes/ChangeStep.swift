@@ -136,11 +136,12 @@ struct ChangeStep {
             among: observed.inspections, for: situation.voters, of: cluster)
         (situation.upgrade, situation.oldClients) = (facts.upgrade, facts.oldClients)
         (situation.placement, situation.metadata) = (facts.placement, cluster.metadata)
+        situation.awaitedWave = PacedChange.hold(of: cluster, among: facts.rollouts)
         situation.upgrade.backups.removeAll { !RolloutProgress.counts($0, for: cluster) }
         cluster.status.maintenance?.sizeAtAlarm = situation.sizeAtAlarm
         if situation.needsProposal { step.effects.append(.proposeNothing) }
         let decision = DowngradePlan(situation: situation).preceding(ClusterPlan(situation: situation).next())
-        return DisruptionPlan(situation: situation, decision: decision)
+        return DisruptionPlan(situation: situation, decision: situation.awaitingWave(after: decision))
     }
 
     /// Ends a turn in the budget of disruption that is over, and returns the request for the next one.

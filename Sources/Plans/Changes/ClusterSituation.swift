@@ -33,6 +33,8 @@ package struct ClusterSituation {
     @Box package var placement: Placement?
     /// The name and the namespace of the record, for commands in messages.
     @Box package var metadata: ObjectMeta = ObjectMeta(name: "")
+    /// What the version and the options of the spec wait for in a standing rollout; nil if the members may get them.
+    package var awaitedWave: String?
     package var now: Timestamp
 
     package init(
@@ -113,6 +115,12 @@ package struct ClusterSituation {
 
     /// How long a host may be silent before its members are replaced.
     package var replacementLimit: Duration { (spec.placement ?? ClusterPlacement()).replaceAfter }
+
+    /// The wait for a wave, which comes after all other work; otherwise the decision itself.
+    func awaitingWave(after decision: ClusterPlan.Decision) -> ClusterPlan.Decision {
+        guard decision == .done, let awaitedWave else { return decision }
+        return .hold(reason: EtcdRollout.waitReason, awaitedWave)
+    }
 
     /// The voting members, for the guard of the quorum.
     package var electorate: [QuorumGuard.Voter] {

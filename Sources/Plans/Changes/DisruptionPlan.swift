@@ -13,9 +13,6 @@ struct DisruptionPlan {
     let situation: ClusterSituation
     let decision: Decision
 
-    /// How full a database is when a higher quota does not wait, in percent.
-    private static let urgentPercent: Int64 = 70
-
     // MARK: The start of a turn
 
     /// The turn that the decision needs; nil if it needs none.
@@ -85,24 +82,9 @@ struct DisruptionPlan {
     private var isUrgent: Bool {
         let trust = situation.encryption.trust
         return situation.planned.compactMap { $0.formerSettings ?? $0.settings }.contains { running in
-            lacksRoom(running) || lacksMemory(running)
+            situation.lacksRoom(running) || situation.lacksMemory(running)
                 || !running.trust.isEmpty && !trust.isEmpty && running.trust != trust
         }
-    }
-
-    private func lacksRoom(_ running: MemberSettings) -> Bool {
-        let quota = running.quota ?? .gibibytes(2)
-        guard situation.spec.storage.quota ?? .gibibytes(2) > quota else { return false }
-        if situation.status.autopilot?.isUrgent == true { return true }
-        let largest = situation.voters.compactMap { $0.status.answer?.answer.dbSize }.max() ?? 0
-        return largest >= quota.bytes / 100 * Self.urgentPercent || !situation.members(with: .noSpace).isEmpty
-    }
-
-    private func lacksMemory(_ running: MemberSettings) -> Bool {
-        guard let limit = running.resources?.memory, situation.spec.resources?.memory.map({ $0 > limit }) ?? true
-        else { return false }
-        return situation.status.autopilot?.isUrgent == true
-            || situation.status.memoryKills?.limit ?? ByteCount(0) >= limit
     }
 
     // MARK: The end of a turn
@@ -159,7 +141,7 @@ struct DisruptionPlan {
         calm.spec.maintenance?.defragmentation = nil
         // The members match the spec also without a defragmentation.
         guard request.cause != .maintenance else {
-            let next = ClusterPlan(situation: calm).next()
+            let next = calm.awaitingWave(after: ClusterPlan(situation: calm).next())
             guard case .endMaintenance(reason: "", _) = next else { return next }
             return .endMaintenance(reason: "", request.message)
         }
@@ -181,4 +163,25 @@ struct DisruptionPlan {
     private func planned(_ name: String) -> MemberStatus? { situation.planned.first { $0.name == name } }
 
     private func serves(_ name: String) -> Bool { situation.voters.contains { $0.name == name && $0.isServing } }
+}
+
+/// The settings that wait neither for the budget nor for a wave.
+extension ClusterSituation {
+    /// How full a database is when a higher quota does not wait, in percent.
+    private static let urgentPercent: Int64 = 70
+
+    func lacksRoom(_ running: MemberSettings) -> Bool {
+        let quota = running.quota ?? .gibibytes(2)
+        guard spec.storage.quota ?? .gibibytes(2) > quota else { return false }
+        if status.autopilot?.isUrgent == true { return true }
+        let largest = voters.compactMap { $0.status.answer?.answer.dbSize }.max() ?? 0
+        return largest >= quota.bytes / 100 * Self.urgentPercent || !members(with: .noSpace).isEmpty
+    }
+
+    func lacksMemory(_ running: MemberSettings) -> Bool {
+        guard let limit = running.resources?.memory, spec.resources?.memory.map({ $0 > limit }) ?? true
+        else { return false }
+        return status.autopilot?.isUrgent == true
+            || status.memoryKills?.limit ?? ByteCount(0) >= limit
+    }
 }

@@ -135,6 +135,7 @@ struct RolloutPlan {
         {
             return renewal(after: rollout) ?? .stop(reason: rollout.stopReason, rollout.message)
         }
+        guard situation.awaitedWave == nil else { return beforeWave }
         do throws(ChangeRefusal) {
             target.version = try upgrade.nextVersion()
         } catch {
@@ -149,6 +150,31 @@ struct RolloutPlan {
         }
         return upgrade.preparation(for: target.version) ?? upgrade.raftSnapshot(of: member, before: target.version)
             ?? .configure(name, target, for: target.cause(of: member.settings))
+    }
+
+    /// Gives the next member only what cannot wait for its wave: certificates, and room or memory that it lacks.
+    private var beforeWave: Decision? {
+        let spec: MemberSettings = MemberSettings(of: situation.spec)
+        let running: [MemberSettings] = situation.planned.compactMap(\.settings)
+        func needed(_ own: MemberSettings) -> MemberSettings {
+            var settings: MemberSettings = own
+            (settings.tls, settings.trust) = situation.encryption
+            if situation.lacksRoom(own) { settings.quota = spec.quota }
+            if running.contains(where: situation.lacksMemory) {
+                settings.resources?.memory = spec.resources?.memory
+                if settings.resources == ClusterResources() { settings.resources = nil }
+            }
+            return settings
+        }
+        let pending: [MemberStatus] = situation.planned.filter { $0.settings.map(needed) != $0.settings }
+        guard let name = situation.leaderLast(pending.map(\.name)).first,
+            let own = pending.first(where: { $0.name == name })?.settings
+        else { return nil }
+        guard situation.allServe, !situation.planned.contains(where: { $0.formerSettings != nil }) else {
+            return .wait(
+                reason: "MembersMissing", "\(name) gets its new settings when all members serve\(situation.missing)")
+        }
+        return .configure(name, needed(own), for: needed(own).cause(of: own))
     }
 
     /// Gives the next member new certificates while the change of its other settings is stopped, because the old ones end.

@@ -16,8 +16,10 @@ package struct WaveFacts: Sendable {
 
     /// Notes the clusters of the present waves of older rollouts.
     ///
-    /// Only the younger of two rollouts waits, so they cannot wait for each other.
+    /// Only the younger of two rollouts waits, so they cannot wait for each other. A standing rollout never waits,
+    /// because the change that another one has written needs its turn.
     package mutating func yield(_ own: EtcdRollout, to others: [EtcdRollout]) {
+        guard !own.spec.isStanding else { return }
         for other in others where !other.status.phase.isFinal && other.isOlder(than: own) {
             // A user of one namespace must not learn the names of records in another one.
             let name = other.metadata.namespace == own.metadata.namespace ? other.metadata.name : ""

@@ -16,6 +16,8 @@ struct WaveJudge {
     let rules: WaveStopRules
     let change: FleetChange
     let now: Timestamp
+    /// Whether the rollout is a standing one, so that the change for which a cluster waits is its own.
+    var isStanding: Bool = false
     /// By which factor the reads of unchanged clusters are slower than before the wave; at least 1.
     var drift: Double = 1
     /// Whether any unchanged cluster was measured.
@@ -33,7 +35,9 @@ struct WaveJudge {
             let message = cluster.status.conditions[.ready].map { ": \($0.message)" } ?? ""
             return WaveReason("NotRunning", "it is \(cluster.status.phase.rawValue)\(message)")
         }
-        if let work = WaveReason(workOf: cluster) { return WaveReason("Busy", "an earlier change: \(work.message)") }
+        if let work = WaveReason(workOf: cluster), !isStanding || work.word != EtcdRollout.waitReason {
+            return WaveReason("Busy", isStanding ? work.message : "an earlier change: \(work.message)")
+        }
         if let run = subject.runs.first(where: { $0.verdict.severity == .critical }) {
             return WaveReason("NotHealthy", "its inspection \(run.name) has the verdict \(run.verdict.rawValue)")
         }

@@ -4,6 +4,7 @@ import Model
 struct WaveReason: Equatable {
     static let skippedByUser: WaveReason = WaveReason("Skipped", "spec.skip names it")
     static let deleted: WaveReason = WaveReason("Deleted", "it was deleted")
+    static let noWave: WaveReason = WaveReason("NoWave", "no wave covers it")
     static let edited: WaveReason = WaveReason(
         "EditedByUser", "a user changed the same fields after the rollout began, and that edit stays")
 

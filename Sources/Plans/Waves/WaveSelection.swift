@@ -13,15 +13,7 @@ package struct WaveSelection {
         let selected = facts.subjects.values.map(\.cluster).filter { cluster in
             !cluster.isDrill && cluster.metadata.deletionTimestamp == nil && rollout.selects(cluster)
         }
-        let ranks = selected.map(Self.rank)
-        clusters = selected.indices.sorted { ranks[$0] < ranks[$1] }.map { selected[$0] }
-    }
-
-    /// A label that is no number counts as most important, because a user cared to set it.
-    private static func rank(_ cluster: EtcdCluster) -> (Int, Int, Int64, String) {
-        let importance = cluster.metadata.labels[EtcdRollout.importanceLabel].map { Int($0) ?? .max } ?? 0
-        let size = cluster.status.members.compactMap(\.dbSize?.bytes).max() ?? 0
-        return (importance, cluster.status.members.count, size, cluster.displayName)
+        clusters = WaveDivision.ranked(selected)
     }
 
     private var isTooLarge: Bool { clusters.count > EtcdRollout.clusterLimit }
@@ -43,36 +35,21 @@ package struct WaveSelection {
                 "the selector matches more than \(EtcdRollout.clusterLimit) clusters; divide them among several rollouts"
             return status
         }
-        let waves = rollout.spec.waves
-        status.waves = waves.map { wave in
-            var own = WaveStatus()
-            own.name = wave.name
-            return own
-        }
-        guard let last = waves.indices.last else { return status }
-        var (shared, others): ([WaveCluster], [(wave: Int, entry: WaveCluster)]) = ([], [])
+        let division: WaveDivision = WaveDivision(waves: rollout.spec.waves)
+        status.waves = division.empty
+        guard let last = status.waves.indices.last else { return status }
         let (visible, skips) = (clusters.filter { facts.trials[$0.displayName] != .hidden }, Set(rollout.skips))
         let oldest = visible.filter { !skips.contains($0.displayName) }.compactMap(\.localVersion).min()
-        for cluster in visible {
-            let entry = entry(of: cluster, oldest: oldest, formerValues: &status.formerValues)
-            let wave = waves.firstIndex { !$0.selector.isEmpty && cluster.has(labels: $0.selector) }
-            switch (entry.state, wave) {
-            case (.pending, let wave?): status.waves[wave].clusters.append(entry)
-            case (.pending, nil): shared.append(entry)
-            default: others.append((wave ?? last, entry))
+        let entries: [WaveCluster] = visible.map { entry(of: $0, oldest: oldest, formerValues: &status.formerValues) }
+        let places: [String: Int] = division.places(of: zip(visible, entries).filter { $1.state == .pending }.map(\.0))
+        var others: [(wave: Int, entry: WaveCluster)] = []
+        for (cluster, var entry) in zip(visible, entries) {
+            if let wave = places[entry.name] {
+                status.waves[wave].clusters.append(entry)
+            } else {
+                if entry.state == .pending { entry.end(as: .skipped, .noWave) }
+                others.append((division.wave(byLabelsOf: cluster) ?? last, entry))
             }
-        }
-        var rest = shared[...]
-        for (index, wave) in waves.enumerated() where wave.selector.isEmpty {
-            let covered = (shared.count * (wave.percent ?? 100) + 99) / 100
-            // In a small fleet, every wave gets a cluster while there is one.
-            let own = rest.prefix(max(1, covered - rest.startIndex))
-            status.waves[index].clusters += own
-            rest = rest.dropFirst(own.count)
-        }
-        for var entry in rest {
-            entry.end(as: .skipped, WaveReason("NoWave", "no wave covers it"))
-            others.append((last, entry))
         }
         for (wave, entry) in others { status.waves[wave].clusters.append(entry) }
         status.counts = WaveCounts(status.clusters)
@@ -142,6 +119,4 @@ extension EtcdCluster {
     fileprivate var localVersion: EtcdVersion? {
         spec.provider == .local ? EtcdVersion(spec.version ?? status.version) : nil
     }
-
-    fileprivate func has(labels: [String: String]) -> Bool { labels.allSatisfy { metadata.labels[$0.key] == $0.value } }
 }

@@ -10,6 +10,8 @@ package struct WaveStep: TimedStage {
 
     /// The longest time between two passes that counts for a soak; a longer one had no controller.
     static let longestGap: Duration = .seconds(60)
+    /// How long a standing rollout waits for further changes, which kubectl writes one after the other.
+    static let collectionTime: Duration = .seconds(10)
     /// How many clusters outside a wave are measured to compare it with.
     private static let controls: Int = 20
     /// How many clusters with an obstacle a pass tries beyond the free places.
@@ -46,10 +48,15 @@ package struct WaveStep: TimedStage {
     }
 
     package init(_ rollout: EtcdRollout, _ facts: WaveFacts, now: Timestamp) {
-        (result, self.now, spec) = (Step(rollout), now, rollout.spec)
-        turns = WaveTurns(rollout, facts, at: now)
-        judge = WaveJudge(rules: rollout.spec.stopWhen, change: rollout.spec.change, now: now)
-        if rollout.status.startTime == nil {
+        var record: EtcdRollout = rollout
+        if rollout.spec.isStanding, !rollout.isOver {
+            record.status = StandingSelection(rollout, facts).status(at: now)
+        }
+        (result, self.now, spec) = (Step(record), now, rollout.spec)
+        turns = WaveTurns(record, facts, at: now)
+        judge = WaveJudge(
+            rules: rollout.spec.stopWhen, change: rollout.spec.change, now: now, isStanding: rollout.spec.isStanding)
+        if rollout.status.startTime == nil, !spec.isStanding {
             select(facts)
         } else if !rollout.isOver {
             proceed()
@@ -85,7 +92,12 @@ package struct WaveStep: TimedStage {
         var (status, turns) = (status, turns)
         let isOpen = spec.waves.first { $0.name == status.wave }.map(isOpen) ?? false
         let isHeld = spec.paused || spec.aborted || spec.revert || isStopped || !isOpen
-        status.update { [judge] in turns.follow(&$0, judge, mayWrite: !isHeld) }
+        if spec.isStanding {
+            let standing: StandingTurns = StandingTurns(result.record, turns.facts, at: now)
+            status.update { standing.follow(&$0) }
+        } else {
+            status.update { [judge] in turns.follow(&$0, judge, mayWrite: !isHeld) }
+        }
         let failed = zip(self.status.clusters, status.clusters).first { $0.state != .failed && $1.state == .failed }?.1
         (self.status, self.turns) = (status, turns)
         if spec.revert { return revert() }
@@ -93,6 +105,7 @@ package struct WaveStep: TimedStage {
             return show(.aborted, "Aborted", "no further cluster is changed; \(WaveCounts(status.clusters).text)")
         }
         if let failed { stop("ChangeFailed", failed, "its change failed (\(failed.reason)): \(failed.message)") }
+        if spec.isStanding, followManifestsBack() { return }
         guard let wave = status.waves.firstIndex(where: { $0.completionTime == nil }), wave < spec.waves.count else {
             return finish()
         }
@@ -107,6 +120,11 @@ package struct WaveStep: TimedStage {
                 .waiting, worse.reason,
                 "\(worse.name): \(worse.message.withoutFullStop). The rollout stops if this lasts \(spec.stopWhen.lasting.goText)"
             )
+        } else if spec.isStanding, let start = status.startTime, start <= now, now - start < Self.collectionTime {
+            isPatient = true
+            show(
+                .progressing, "Collecting",
+                "the waves begin when no further cluster was edited for \(Self.collectionTime.goText)")
         } else {
             return advance(wave, doubts)
         }
@@ -135,11 +153,13 @@ package struct WaveStep: TimedStage {
     private mutating func requireWitness(_ index: Int) {
         let wave = status.waves[index]
         guard let start = wave.startTime, status.stop?.acceptedTime.map({ $0 < start }) ?? true,
-            status.counts.pending > 0,
+            status.clusters.contains(where: { $0.state == .pending }),
             !wave.clusters.contains(where: { [.pending, .changing, .changed].contains($0.state) }),
-            let lost = wave.clusters.first(where: { $0.state == .edited || $0.reason == WaveReason.deleted.word })
+            let lost = wave.clusters.first(where: {
+                [.edited, .reverted].contains($0.state) || $0.reason == WaveReason.deleted.word
+            })
         else { return }
-        let cause = lost.state == .edited ? "a user has edited it" : "it was deleted"
+        let cause = lost.state == .skipped ? "it was deleted" : "a user has edited it"
         stop("NothingObserved", lost, "\(cause), and wave \(wave.name) has no other changed cluster to observe")
     }
 
@@ -216,7 +236,7 @@ package struct WaveStep: TimedStage {
             return soak(index, doubts)
         }
         status.waves[index].observedTime = nil
-        if pending > 0, wave.approval, !spec.approved.contains(wave.name) {
+        if pending > 0, result.record.lacksApproval(wave) {
             isPatient = true
             let command = result.record.metadata.command("rollout approve \(result.record.metadata.name)")
             return show(.waiting, "ApprovalNeeded", "wave \(wave.name) needs an approval; run \(command)")
@@ -348,11 +368,40 @@ package struct WaveStep: TimedStage {
         let counts = WaveCounts(status.clusters)
         let reason =
             counts.failed > 0
-            ? "ClustersFailed" : counts.changed + counts.unchanged == 0 ? "NothingChanged" : "Completed"
-        show(.completed, reason, "all waves have passed: \(counts.text)")
+            ? "ClustersFailed"
+            : counts.changed + counts.unchanged == 0 && !spec.isStanding ? "NothingChanged" : "Completed"
+        let isIdle: Bool = spec.isStanding && counts.total == 0
+        show(.completed, reason, isIdle ? "no cluster waits for a change" : "all waves have passed: \(counts.text)")
     }
 
     // MARK: The way back
+
+    /// Lets the clusters of a standing rollout return whose specs have their former settings again, also during a stop.
+    ///
+    /// A stop ends by itself when its cause is undone and no cluster waits any more.
+    ///
+    /// - Returns: Whether a cluster is returning; no other one begins meanwhile.
+    private mutating func followManifestsBack() -> Bool {
+        let clusters: [WaveCluster] = status.clusters
+        if let stop = status.stop, isStopped, !clusters.contains(where: { $0.state == .pending }),
+            !clusters.contains(where: { $0.name == stop.cluster && [.changing, .changed, .failed].contains($0.state) })
+        {
+            status.stop?.acceptedTime = now.wholeSeconds
+        }
+        guard let first = clusters.first(where: { $0.state == .reverting }) else { return false }
+        guard !spec.paused else {
+            show(.paused, "Paused", "spec.paused is true; changes under way continue")
+            return true
+        }
+        let standing: StandingTurns = StandingTurns(result.record, turns.facts, at: now)
+        for (index, wave) in spec.waves.enumerated() {
+            standing.beginReturns(in: &status.waves[index], atOnce: wave.atOnce)
+            status.waves[index].observedTime = nil
+        }
+        let detail: String = first.message.isEmpty ? "" : ": \(first.message)"
+        show(.reverting, "Reverting", "clusters return to their former settings; \(first.name)\(detail)")
+        return true
+    }
 
     /// Gives the clusters their former values, wave by wave from the last one.
     private mutating func revert() {
@@ -406,6 +455,7 @@ extension EtcdRollout {
     package var isOver: Bool {
         switch status.phase {
         case _ where metadata.deletionTimestamp != nil: true
+        case _ where spec.isStanding: false
         case .reverted: true
         case .completed: !spec.revert
         case .aborted: !spec.revert && status.counts.changing == 0

@@ -44,6 +44,8 @@ package struct WaveSummary {
         let interval: Duration = .seconds(min(15, max(2, status.counts.total / 100)))
         if step.record.isOver {
             step.next = .settled
+        } else if status.phase.isFinal, step.record.spec.isStanding {
+            step.next = .again(after: .seconds(60), because: "a cluster may have a change")
         } else if status.phase == .pending || status.phase == .stopped && before.phase == .stopped {
             step.next = .again(after: .seconds(15), because: "a person must act")
         } else {
@@ -52,7 +54,7 @@ package struct WaveSummary {
     }
 
     private func announce(_ status: EtcdRolloutStatus, _ step: inout Step<EtcdRollout, WaveEffect>) {
-        if before.startTime == nil, status.startTime != nil { step.normal("Selected", status.counts.text) }
+        if before.startTime != status.startTime { step.normal("Selected", status.counts.text) }
         if let stop = status.stop, stop.number == before.stop?.number, stop.acceptedTime != before.stop?.acceptedTime {
             step.normal("Resumed", "the stop because of \(stop.cluster) is accepted")
         } else if before.phase == .paused, !step.record.spec.paused {
@@ -62,10 +64,10 @@ package struct WaveSummary {
             if old.startTime == nil, new.startTime != nil {
                 step.normal("WaveStarted", "wave \(new.name) begins: \(WaveCounts(old.clusters).text)")
             }
-            if old.completionTime == nil, new.completionTime != nil {
+            if old.completionTime == nil, new.completionTime != nil, !new.clusters.isEmpty || status.changeID.isEmpty {
                 step.normal("WavePassed", "wave \(new.name) has passed: \(WaveCounts(new.clusters).text)")
             }
-            for (former, entry) in zip(old.clusters, new.clusters) {
+            for (former, entry) in zip(old.clusters, new.clusters) where former.name == entry.name {
                 let text = { "\(entry.name): \(entry.message)" }
                 if entry.reason == WaveTurns.noWayBack, former.reason != entry.reason {
                     step.warning(entry.reason, text())

@@ -150,17 +150,28 @@ struct WaveTurns {
     mutating func begin(_ entry: inout WaveCluster, _ judge: WaveJudge) {
         guard let subject = facts.subject(of: entry) else { return }
         let cluster = subject.cluster
-        guard !change.isNeedless(for: cluster.spec) else { return entry.end(as: .unchanged, nil) }
-        guard change.undoing(for: cluster.spec) == former(of: entry) else { return entry.end(as: .edited, .edited) }
-        guard let answer = trial(change.patch, cluster) else { return }
-        entry.note(WaveReason(answer))
-        guard case .accepted = answer else { return }
+        guard rollout.spec.isStanding || passesTrial(&entry, cluster) else { return }
         let clients = judge.clients(of: subject)
         let lacksCounts = clients.lacksCounts(since: rollout.status.startTime)
         if lacksCounts { effects += clients.recount }
         guard !lacksCounts, !clients.lacksWrites else { return entry.note(ClientJudge.unmeasured) }
         (entry.state, entry.generation) = (.changing, cluster.metadata.generation)
+        // After an earlier change in the same waves, the state before that one counts.
+        guard entry.changedTime == nil else { return }
         (entry.findings, entry.clients) = (judge.codes(of: subject), clients.baseline)
+    }
+
+    /// Whether the spec of a cluster needs the change and can get it; otherwise the entry says why not.
+    private mutating func passesTrial(_ entry: inout WaveCluster, _ cluster: EtcdCluster) -> Bool {
+        if change.isNeedless(for: cluster.spec) {
+            entry.end(as: .unchanged, nil)
+        } else if change.undoing(for: cluster.spec) != former(of: entry) {
+            entry.end(as: .edited, .edited)
+        } else if let answer = trial(change.patch, cluster) {
+            entry.note(WaveReason(answer))
+            if case .accepted = answer { return true }
+        }
+        return false
     }
 
     /// Whether a cluster has the change, and may be able to get its former values.

@@ -3,8 +3,10 @@ import Model
 /// The rules for changes of an `EtcdRollout`.
 enum FleetRolloutRules {
     /// The fields that cannot change, because the author has decided them, and the steps that cannot be taken back.
+    ///
+    /// A standing rollout writes no cluster, and follows its manifest.
     static func problems(_ new: EtcdRollout, replacing old: EtcdRollout?) -> [FieldProblem] {
-        guard let old else { return [] }
+        guard let old, !new.spec.isStanding || !old.spec.isStanding else { return [] }
         let (spec, former) = (new.spec, old.spec)
         let isSameDivision = spec.waves.elementsEqual(former.waves) { one, other in
             (one.name, one.selector, one.percent) == (other.name, other.selector, other.percent)

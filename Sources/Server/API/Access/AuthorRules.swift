@@ -25,11 +25,12 @@ struct AuthorRules {
         let isAuthor =
             old == nil || former?.author.map { ($0.user, $0.groups) == (requester.user, requester.groups) } ?? false
         if isNewAuthor || former.map({ Self.goesFurther(rollout.spec, than: $0.spec) }) ?? true {
-            for namespace in rollout.clusterNamespaces ?? [""] {
-                // An author whose role names single clusters can change these.
-                guard !isAuthor || namespace != rollout.metadata.namespace, !mayChangeClusters(in: namespace) else {
-                    continue
-                }
+            // A standing rollout that leaves a namespace lets the waiting clusters there change.
+            for namespace in [rollout, former].compactMap(\.self).flatMap({ $0.clusterNamespaces ?? [""] }) {
+                // An author whose role names single clusters can change these. A standing rollout holds all of them.
+                let isCheckedLater: Bool =
+                    isAuthor && namespace == rollout.metadata.namespace && !rollout.spec.isStanding
+                guard !isCheckedLater, !mayChangeClusters(in: namespace) else { continue }
                 let place = namespace.isEmpty ? "all namespaces" : "namespace \"\(namespace)\""
                 throw refusal(name, "spec: changes clusters in \(place); this needs the right to patch them there")
             }

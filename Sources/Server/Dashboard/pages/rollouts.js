@@ -19,7 +19,14 @@ const shown = 30;
 
 export const address = ({ namespace, name }) => `#/rollouts/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
 const clusterLink = (key) => h("a", { href: link({ namespace: key.split("/")[0], name: key.split("/")[1] }) }, key.replace(/^default\//, ""));
-const gist = ({ version, patch = {} }) => [version && `etcd ${version}`, ...Object.keys(patch).map((field) => `spec.${field}`)].filter(Boolean).join(", ");
+const gist = ({ version, patch = {} } = {}) => [version && `etcd ${version}`, ...Object.keys(patch).map((field) => `spec.${field}`)].filter(Boolean).join(", ") || "from manifests";
+/** The end of an entry in spec.approved; a rollout without a change of its own needs the ID of the present changes. */
+const approvalEnd = (spec, status) => (spec.change ? "" : `@${status.changeID}`);
+/** The names of the waves whose approval counts. */
+function approvedWaves(spec, status) {
+  const end = approvalEnd(spec, status);
+  return (spec.approved ?? []).filter((one) => one.endsWith(end)).map((one) => one.split("@")[0]);
+}
 const pairs = (labels = {}) => Object.entries(labels).map((pair) => pair.join("=")).join(", ");
 const clustersOf = (status) => (status.waves ?? []).flatMap((wave) => wave.clusters ?? []);
 const tally = (clusters) => order.map((state) => [state, clusters.filter((one) => (one.state ?? "Pending") === state).length]).filter(([, number]) => number);
@@ -84,16 +91,17 @@ export function rolloutList() {
 export function rolloutActions({ spec, status = {} }) {
   const { phase = "Pending", reason, wave, stop, counts = {} } = status, isStopped = phase === "Stopped";
   const isOver = isRolloutOver(phase);
+  const approved = approvedWaves(spec, status);
   const changed = (counts.changed ?? 0) + (counts.changing ?? 0) + (counts.failed ?? 0);
   const underWay = counts.changing > 0 && `The change of ${count(counts.changing, "cluster")} has begun, and continues.`;
   const waiting = status.waves?.find((one) => one.name === wave)?.clusters?.filter((one) => (one.state ?? "Pending") === "Pending").length ?? 0;
   return [
-    reason === "ApprovalNeeded" && !spec.approved?.includes(wave) && { verb: "approve", label: "Approve", fields: { approved: [...(spec.approved ?? []), wave] }, facts: [`The wave ${wave} begins. It changes ${count(waiting, "cluster")}: ${gist(spec.change)}.`] },
+    reason === "ApprovalNeeded" && !approved.includes(wave) && { verb: "approve", label: "Approve", fields: { approved: [...approved, wave].map((one) => one + approvalEnd(spec, status)) }, facts: [`The wave ${wave} begins. It changes ${count(waiting, "cluster")}: ${gist(spec.change)}.`] },
     !isOver && (isStopped || spec.paused) && { verb: "resume", label: "Resume", fields: { paused: false, ...(isStopped && { acceptedStop: stop?.number }) },
       facts: [isStopped && `You accept the reason for the stop: ${stop?.cluster}: ${stop?.message}`, spec.revert ? "The way back continues." : `The rollout continues with ${count(counts.pending ?? 0, "pending cluster")}.`] },
     !isOver && !isStopped && !spec.paused && { verb: "pause", label: "Pause", fields: { paused: true }, facts: ["No further cluster is changed until you resume the rollout.", underWay] },
-    !isOver && !spec.aborted && !spec.revert && { verb: "abort", label: "Abort", fields: { aborted: true }, typed: true, facts: ["No further cluster is changed. An aborted rollout cannot continue.", underWay, "The clusters that have the change keep it."] },
-    !spec.revert && changed > 0 && { verb: "revert", label: "Revert", fields: { revert: true, paused: false }, typed: true,
+    !isOver && spec.change && !spec.aborted && !spec.revert && { verb: "abort", label: "Abort", fields: { aborted: true }, typed: true, facts: ["No further cluster is changed. An aborted rollout cannot continue.", underWay, "The clusters that have the change keep it."] },
+    spec.change && !spec.revert && changed > 0 && { verb: "revert", label: "Revert", fields: { revert: true, paused: false }, typed: true,
       facts: [`Up to ${count(changed, "cluster")} get their former values back, the last wave first, without soak, approval or windows.`, "A cluster whose former etcd version cannot read its data keeps the change."] },
   ].filter(Boolean);
 }
@@ -153,7 +161,7 @@ export function rolloutPage(namespace, name) {
     acts.show(rolloutActions(record).map((one) => one.label), missingRight(namespace, "patch", "etcdrollouts", name));
     stopped.show(isStopped && status.stop);
     state.show(!isStopped && status.message, clustersOf(status).map((one) => ({ state: one.state })));
-    steps.show(spec.waves ?? [], status.waves ?? [], status.wave, spec.approved ?? []);
+    steps.show(spec.waves ?? [], status.waves ?? [], status.wave, approvedWaves(spec, status));
     waves.show((status.waves ?? []).map((one) => ({ name: one.name, clusters: one.clusters })), isStopped && status.stop?.cluster);
     facts.show(metadata, spec);
     events.show([...seen].sort((a, b) => (a.lastTimestamp < b.lastTimestamp ? 1 : -1)).slice(0, 12));
@@ -189,7 +197,7 @@ function authorOf(metadata) {
   }
 }
 
-function factList(metadata, { change, selector, namespaces = [metadata.namespace], stopWhen = {} }) {
+function factList(metadata, { change = {}, selector, namespaces = [metadata.namespace], stopWhen = {} }) {
   const rows = [["Version", change.version], ["Patch", change.patch && h("pre", yaml(change.patch))], ["Clusters", pairs(selector) || "all"], ["Namespaces", namespaces.includes("*") ? "all" : namespaces.join(", ")], ["Author", authorOf(metadata)],
     ["Stops after", stopWhen.lasting && `${span(duration(stopWhen.lasting))} with new findings, or with reads that are ${stopWhen.slowerPercent} % and ${stopWhen.slowerBy} slower`], ["Ignores", stopWhen.ignoredFindings?.join(", ")]];
   return [h("h2", "Facts"), h("dl", rows.filter(([, value]) => value).flatMap(([title, value]) => [h("dt", title), h("dd", value)])), command(shell`lodestone rollout status ${metadata.name}${scopeOf(metadata.namespace)}`)];
