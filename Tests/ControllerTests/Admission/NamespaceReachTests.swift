@@ -46,6 +46,27 @@ struct NamespaceReachTests {
         return (problems.map(\.path.description), try EtcdCluster(document: new.document.merging(patch: patch)))
     }
 
+    @Test("A set gains no reach from its own records, and its imports hold their addresses")
+    func sets() async throws {
+        let directory = Self.local(#""backup": {"interval": "1h", "storage": {"path": "/etc"}}"#)
+        let table: [(own: String, other: String?, namespace: String)] = [
+            (directory, nil, "team"), (directory, directory, "team"),
+            (Self.imported("https://new.example:2379"), Self.imported("https://new.example:2379"), "default"),
+            (Self.imported("http://127.0.0.1:24790"), nil, "team"),
+        ]
+        try await ControllerParts.run { parts in
+            try await Self.fleet(parts)
+            let pay = try await parts.store.get(RecordID(EtcdCluster.kind, namespace: "default", name: "pay"))
+            for (own, other, namespace) in table {
+                let record = try Self.cluster("copy", in: "team", own)
+                let all = try [record] + (other.map { [try Self.cluster("other", in: namespace, $0)] } ?? [])
+                let set = ProposedSet(all.map { .create($0.document, as: RecordID(of: $0)) } + [.delete(pay)])
+                let fields = try await set.inForce { try await Self.write(record, parts).fields }
+                #expect(fields.count == 1, "\(own)")
+            }
+        }
+    }
+
     @Test("What lies outside the namespace needs a right there, or in all namespaces")
     func admission() async throws {
         let aliases = [
