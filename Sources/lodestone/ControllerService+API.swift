@@ -135,6 +135,7 @@ extension ControllerService {
         var admission = Admission { new, old, kind in await rules.problems(new, replacing: old, of: kind) }
         admission.condition = { new, old, kind in rules.condition(new, replacing: old, of: kind) }
         admission.warnings = { new, kind in await rules.warnings(new, of: kind) }
+        admission.effects = { new, old, kind in await rules.effects(new, replacing: old, of: kind) }
         admission.consequences = { new, old, kind, isTrial in
             await rules.consequences(new, replacing: old, of: kind, isTrial: isTrial)
         }

@@ -138,7 +138,7 @@ struct KubectlWritingTests {
             #expect(owners == ["kubectl-create/Update", "kubectl-patch/Update", "kubectl-patch/Update/status"])
             let unknown = try await kubectl.run(
                 "patch", "ec/demo", "--type=merge", "-p", #"{"spec":{"siez":3}}"#)
-            #expect(unknown.errors.contains("Warning: unknown field \"spec.siez\""), "\(unknown)")
+            #expect(unknown.errors.contains("\": unknown field \"spec.siez\""), "\(unknown)")
             let deleted = try await kubectl.run("delete", "ec", "--all", "--cascade=foreground")
             #expect(deleted.status == 0, "\(deleted)")
         }

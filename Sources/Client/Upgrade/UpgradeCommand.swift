@@ -73,6 +73,9 @@ struct UpgradeCommand: Command {
                             ? "; to rehearse that, use the command rehearse on the machine of each member" : ""))
             }
             isSame = record.spec.version == version
+            if let permit = record.downgradePermit(for: version) {
+                record.metadata.annotations[EtcdCluster.downgradeKey] = permit
+            }
             record.spec.version = version
             if rehearses { record.spec.rehearseUpgrades = true }
         }

@@ -21,6 +21,7 @@ struct FleetRolloutStartCommand: Command {
         failed backup. If a user edits the same fields of a cluster meanwhile, that edit stays.
 
         A rollout that upgrades a cluster skips those with a newer version. To downgrade, select only newer clusters.
+        A manifest downgrades only with spec.change.downgrade.
 
         A percentage includes the earlier waves, and counts the clusters that no wave by label takes. The least important
         clusters come first: by the number in the label lodestone.dev/importance, then by members and database size. For
@@ -77,7 +78,17 @@ struct FleetRolloutStartCommand: Command {
             rollout = try manifest(connection, session)
         }
         let query = RecordQuery(EtcdRollout.kind, namespace: rollout.metadata.namespace)
-        let planned = try await connection.client.create(rollout.document, query, dryRun: true)
+        var planned: Value = try await connection.client.create(rollout.document, query, dryRun: true)
+        // The option asks for its version, also for a lower one. A manifest must say so itself.
+        if spec != nil, case let skipped = try Self.newerClusters(in: planned), skipped > 0 {
+            var downgrade: EtcdRollout = rollout
+            downgrade.spec.change.downgrade = true
+            let other: Value = try await connection.client.create(downgrade.document, query, dryRun: true)
+            if try Self.newerClusters(in: other) < skipped {
+                rollout = downgrade
+                planned = other
+            }
+        }
         let text = FleetRolloutText(try EtcdRollout(answer: planned), paint: session.console.paint)
         if isDryRun, text.rollout.status.phase != .aborted {
             try session.console.show(planned, as: output, or: text.plan.joined(separator: "\n") + "\n")
@@ -103,6 +114,11 @@ struct FleetRolloutStartCommand: Command {
         let (latest, there) = try await target.read(in: session)
         try await target.follow(latest, there, for: timeout, in: session)
         return .success
+    }
+
+    /// The number of clusters that a planned rollout skips for their newer etcd.
+    private static func newerClusters(in planned: Value) throws -> Int {
+        try EtcdRollout(answer: planned).status.clusters.count { $0.reason == "Newer" }
     }
 
     private func manifest(_ connection: Connection, _ session: Session) throws -> EtcdRollout {

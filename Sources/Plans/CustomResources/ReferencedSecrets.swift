@@ -12,7 +12,7 @@ struct ReferencedSecrets {
     /// Each name once, with a field that has it.
     var references: [(field: FieldPath, name: String)] { Self.references(in: facts.specs) }
 
-    private static func references(in specs: [Value]) -> [(field: FieldPath, name: String)] {
+    static func references(in specs: [Value]) -> [(field: FieldPath, name: String)] {
         var seen: Set<String> = []
         return specs.flatMap { Self.references(in: $0, at: "spec", isReference: false) }.filter {
             ObjectMeta.isSubdomain($0.name) && seen.insert($0.name).inserted

@@ -33,10 +33,6 @@ package struct UpgradeOutline {
                 path = try installed.path(from: old.memberVersions, to: version)
                 let review = UpgradeReview(of: path, from: present, for: new.spec)
                 (refusal, warnings) = (review.refusal, review.warnings)
-                // A manifest with a former version may be applied again by mistake.
-                if VersionReturn.of(from: present, to: version) == .downgrade {
-                    warnings.insert("this is a downgrade from etcd \(present) to \(version)", at: 0)
-                }
                 for (host, versions) in installed.ofLearners.sorted(by: { $0.key < $1.key })
                 where !versions.contains(where: { EtcdVersion($0) == version }) {
                     let remedy = installed.architectures[host].map { "; \(HostVersions.remedy(forArchitecture: $0))" }
@@ -45,9 +41,6 @@ package struct UpgradeOutline {
             } catch {
                 refusal = error
             }
-        }
-        if cluster.plannedMembers.count == 1 {
-            warnings.append("the cluster does not serve while its only member restarts, which takes some seconds")
         }
     }
 

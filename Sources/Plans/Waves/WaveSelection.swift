@@ -68,17 +68,19 @@ package struct WaveSelection {
         return status
     }
 
-    /// Why a cluster keeps its newer version; nil if it has none, or if the rollout is meant as a downgrade.
+    /// Why a cluster keeps its newer version; nil if it has none, or if the rollout asks for a downgrade.
     ///
     /// An upgrade that is started again finds no older cluster. So a downgrade to another minor version also needs a
     /// selection in which no cluster has the version yet.
     private func objection(toDowngrading cluster: EtcdCluster, oldest: EtcdVersion?) -> WaveReason? {
         guard let wanted = rollout.spec.change.version.flatMap({ EtcdVersion($0) }), let own = cluster.localVersion,
-            let oldest, own > wanted,
-            oldest < wanted || oldest == wanted && (own.major, own.minor) != (wanted.major, wanted.minor)
+            let oldest, own > wanted
         else { return nil }
-        return WaveReason(
-            "Newer", "it has the newer etcd \(own); to downgrade it, start a rollout that selects only newer clusters")
+        let isUpgrade: Bool =
+            oldest < wanted || oldest == wanted && (own.major, own.minor) != (wanted.major, wanted.minor)
+        guard isUpgrade || rollout.spec.change.downgrade != true else { return nil }
+        let way: String = isUpgrade ? "selects only newer clusters" : "has spec.change.downgrade: true"
+        return WaveReason("Newer", "it has the newer etcd \(own); to downgrade it, start a rollout that \(way)")
     }
 
     private func entry(of cluster: EtcdCluster, oldest: EtcdVersion?, formerValues: inout [Value]) -> WaveCluster {

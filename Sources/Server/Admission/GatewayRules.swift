@@ -33,10 +33,6 @@ struct GatewayRules {
                     "spec.clusterRef: \"\(wanted)\" is ignored, because the gateway has left it and serves "
                         + "\"\(route.cluster)\"; correct the manifest. To send the clients back to the data of "
                         + "\(wanted), run \(Self.switchCommand(stored, to: wanted))")
-            } else if let route = stored.route, route.cluster != wanted {
-                warnings.append(
-                    "spec.clusterRef: clients of \"\(route.cluster)\" get the data of \"\(wanted)\", and their watches "
-                        + "end; no data is copied")
             }
         }
         let tls = gateway.spec.tls

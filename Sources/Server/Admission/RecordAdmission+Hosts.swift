@@ -34,14 +34,9 @@ extension RecordAdmission {
         guard new.spec.drained, !old.spec.drained,
             let records = try? await store.list(EtcdHost.self), let clusters = try? await store.list(EtcdCluster.self)
         else { return [] }  // A store that cannot be read rejects the write too.
-        var machines: [HostView] = []
-        for var record in records {
-            if record.metadata.name == new.metadata.name { record.spec = new.spec }
-            let isOwn: Bool = record.metadata.name == HostName.own
-            let machine = HostView(record, isOwn: isOwn, isSilent: !isOwn && !record.status.answers, at: .now)
-            machines.insert(machine, at: isOwn ? 0 : machines.endIndex)
-        }
-        let lines = DrainOutline(of: new.metadata.name, clusters, on: machines).lines
+        var facts: EffectFacts = EffectFacts(now: .now)
+        facts.hosts = records
+        let lines = DrainOutline(of: new.metadata.name, clusters, on: facts.machines(with: new)).lines
         return (lines.isEmpty ? ["the machine has no members"] : lines).map(APIWarning.plan)
     }
 }

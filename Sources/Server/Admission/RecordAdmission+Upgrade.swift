@@ -24,17 +24,12 @@ extension RecordAdmission {
         return [FieldProblem(field, .invalid, objection.description)]
     }
 
-    /// Authentication stays on if a manifest omits it, but its users do not.
-    private static func removedUsers(from old: EtcdCluster, in new: EtcdCluster) -> [String] {
-        guard let auth = new.spec.auth, auth.enabled else { return [] }
-        let staying: Set<String> = Set(auth.users.map(\.name))
-        let removed: [String] = (old.spec.auth?.users ?? []).map(\.name).filter { !staying.contains($0) }
-        guard let first = removed.first else { return [] }
-        let others: String = removed.count > 1 ? " and \(removed.count - 1) more lose" : " loses"
-        return ["spec.auth.users: \"\(first)\"\(others) access to \(new.metadata.name)"]
+    /// What a write does; `new` is nil for a deletion, and `old` for a creation.
+    public func effects(_ new: Value?, replacing old: Value?, of kind: Kind) async -> [RecordEffect] {
+        await EffectReader(store: store).effects(new, replacing: old, of: kind)
     }
 
-    /// What a change means for a running cluster, as warnings; for a dry run, also what would be done.
+    /// The risks of a change for what runs, as warnings; for a dry run, also the order of its steps.
     public func consequences(
         _ new: Value, replacing old: Value, of kind: Kind, isTrial: Bool
     ) async -> [APIWarning] {
@@ -51,12 +46,11 @@ extension RecordAdmission {
         guard kind == EtcdCluster.kind, let new = try? EtcdCluster(document: new),
             let old = try? EtcdCluster(document: old)
         else { return [] }
-        let removals: [APIWarning] = Self.removedUsers(from: old, in: new).map(APIWarning.plain)
         guard let etcd, let change = UpgradeOutline(new, replacing: old, installed: await etcd.versionsOnce(for: old))
         else {
-            return removals
+            return []
         }
-        return removals + (isTrial ? change.plan(watch: etcd.watch) : []) + change.warnings.map(APIWarning.plain)
+        return (isTrial ? change.plan(watch: etcd.watch) : []) + change.warnings.map(APIWarning.plain)
     }
 }
 

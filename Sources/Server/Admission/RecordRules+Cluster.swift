@@ -84,6 +84,8 @@ extension RecordRules {
                     "etcd \(wanted) cannot read the data of etcd \(present); "
                         + (way ?? "")
                         + "to copy the data to a new cluster, run \(command)"))
+        } else if let objection = Downgrade(new, replacing: old)?.objection {
+            problems.append(FieldProblem("spec.version", .forbidden, objection))
         }
         var next = new
         next.status = old.status

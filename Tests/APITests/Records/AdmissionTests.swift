@@ -2,6 +2,7 @@ import API
 import Model
 import Store
 import Testing
+import Transport
 
 /// The admission rules, which are checked before every write and deletion.
 @Suite(.timeLimit(.minutes(5)))
@@ -41,7 +42,7 @@ struct AdmissionTests {
         }
         let path = "\(Sample.clusters)/demo"
         let created = try await api.call("POST", Sample.clusters, Sample.cluster("demo"))
-        #expect(created.header("Warning") == "299 - \"take care\"")
+        #expect(created.header("Warning") == #"299 - "EtcdCluster \"demo\": take care""#)
         for query in ["", "?dryRun=All"] {
             let refused = try await api.call("DELETE", path + query)
             #expect(refused.status == 403 && refused.reason == "Forbidden")
@@ -56,9 +57,27 @@ struct AdmissionTests {
         for target in [Sample.clusters + "?dryRun=All", path + "?dryRun=All", path] {
             let deleted = try await api.call("DELETE", target)
             #expect(deleted.status == 200)
-            #expect(deleted.header("Warning") == "299 - \"clients move\"")
+            #expect(deleted.header("Warning") == #"299 - "EtcdCluster \"demo\": clients move""#)
         }
         #expect(try await api.call("DELETE", path).status == 404)
+    }
+
+    @Test("A single write warns of its dangerous effects, under the name of its record")
+    func dangers() async throws {
+        let api = try await APIFixture { options in
+            options.admission.effects = { _, old, _ in
+                old == .none ? [] : [RecordEffect(.adds, "2 members"), RecordEffect(.stops, "all", dangerous: true)]
+            }
+        }
+        for name in ["a", "b"] {
+            #expect(try await api.call("POST", Sample.clusters, Sample.cluster(name)).header("Warning") == nil)
+            for change in [["spec": ["paused": true]], ["metadata": ["labels": ["a": "b"]]]] as [Value] {
+                let path = "\(Sample.clusters)/\(name)"
+                let answer = try await api.call("PATCH", path, change, type: "application/merge-patch+json")
+                let warnings = answer.headers.filter { $0.name == "Warning" }.map(\.value)
+                #expect(warnings == [#"299 effect "EtcdCluster \"\#(name)\": stops all""#])
+            }
+        }
     }
 
     /// Sends many requests at the same time, and returns the responses.

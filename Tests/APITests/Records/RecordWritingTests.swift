@@ -96,8 +96,9 @@ struct RecordWritingTests {
         let warned = try await api.call("POST", "\(Sample.clusters)?fieldValidation=Warn", fine)
         #expect(warned.status == 201)
         let warnings = warned.headers.filter { $0.name == "Warning" }.map(\.value)
-        #expect(
-            Set(warnings) == ["299 - \"unknown field \\\"spec.siez\\\"\"", "299 - \"unknown field \\\"extra\\\"\""])
+        let name = warned.json[path: "metadata", "name"]?.string ?? ""
+        let expected = ["spec.siez", "extra"].map { #"299 - "EtcdCluster \"\#(name)\": unknown field \"\#($0)\"""# }
+        #expect(Set(warnings) == Set(expected))
         #expect(warned.json[path: "spec", "siez"] == nil)
         let other = fine.merging(patch: ["metadata": ["name": "other"]])
         let silent = try await api.call("POST", "\(Sample.clusters)?fieldValidation=Ignore", other)

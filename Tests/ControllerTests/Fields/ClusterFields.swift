@@ -54,6 +54,11 @@ enum ClusterFields {
             local.with(["storage": ["medium": "Memory"], "backup": ["interval": "1h"]])
                 .decided(["storage.acceptDataLoss": true, "repair": "Manual"]) { record, _ in afterLossOfMemory(record)
                 },
+            local.decided(["downgradeFrom": "3.5.30"]) { record, _ in
+                var (stored, lower) = (record, record)
+                (stored.spec.downgradeFrom, lower.spec.version) = (nil, "3.5.16")
+                return Downgrade(lower, replacing: stored)?.objection
+            },
             local.decided(["rehearseUpgrades": true]) { record, _ in
                 var change = ClusterRolloutStatus()
                 (change.from, change.next) = ("3.5.30", "3.6.14")

@@ -23,6 +23,8 @@ enum RolloutFields {
                     "selector": nil, "namespaces": nil, "change.version": "3.5.30", "change.patch": ["size": 3],
                     "waves.name": nil, "waves.selector": nil, "waves.percent": nil,
                 ], by: FleetRolloutRules.problems(_:replacing:)),
+            rollout.with(["change": ["version": "3.5.30"]])
+                .refused(["change.downgrade": true], by: FleetRolloutRules.problems(_:replacing:)),
             rollout.decided(
                 [
                     "waves.atOnce": 2, "waves.soak": "7m", "waves.approval": true, "skip": ["a"], "paused": true,

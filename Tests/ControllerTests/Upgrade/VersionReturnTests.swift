@@ -22,6 +22,9 @@ struct VersionReturnTests {
         (old.spec.version, old.status.version, old.status.clusterID) = ("\(present)", "\(present)", "9")
         var new = old
         new.spec.version = "\(former)"
+        let unasked = RecordRules.problems(new.document, replacing: old.document, of: EtcdCluster.kind)
+        #expect(unasked.count == 1 && unasked.first?.description.contains("spec.downgradeFrom") == exists, "\(unasked)")
+        new.spec.downgradeFrom = "\(present)"
         let problems = RecordRules.problems(new.document, replacing: old.document, of: EtcdCluster.kind)
         #expect(problems.isEmpty == exists, "\(problems)")
     }

@@ -174,7 +174,8 @@ struct RandomRecords {
         case "endpoints", "metricsURLs": return [closed]
         case "endpointMap": return [["advertised": closed, "reachable": closed]]
         case "serverName": return "localhost"
-        case "version": return .string(["3.4.99", "3.5.99", "3.6.99"].randomElement(using: &random) ?? "3.4.99")
+        case "version", "downgradeFrom":
+            return .string(["3.4.99", "3.5.99", "3.6.99"].randomElement(using: &random) ?? "3.4.99")
         case "path": return .string("\(directory)/\(word())")
         case "schedule": return .string(["0 3 * * *", "*/5 * * * *", "0 0 29 2 *"].randomElement(using: &random) ?? "")
         case "s3":

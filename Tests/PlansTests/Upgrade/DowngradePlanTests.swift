@@ -120,7 +120,9 @@ struct DowngradePlanTests {
         var (new, installed) = (old, HostVersions(byHost: ["local": ["3.5.30"]]))
         (new.spec.version, installed.ofLearners) = ("3.5.30", ["far": ["3.6.14"], "near": ["3.5.30"]])
         let warnings = UpgradeOutline(new, replacing: old, installed: installed)?.warnings ?? []
-        #expect(warnings.first == "this is a downgrade from etcd 3.6.14 to 3.5.30")
+        let effects = WriteEffects.of(
+            new.document, replacing: old.document, of: EtcdCluster.kind, EffectFacts(now: .now))
+        #expect(effects.first?.sentence == "downgrades etcd from 3.6.14 to 3.5.30" && effects.first?.dangerous == true)
         #expect(warnings.filter { $0.contains("learner") } == ["the learner on machine \"far\" cannot get etcd 3.5.30"])
     }
 

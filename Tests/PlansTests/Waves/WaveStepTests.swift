@@ -219,18 +219,21 @@ import Testing
     }
 
     @Test(
-        "A newer cluster is downgraded only by a rollout that is no upgrade",
+        "A newer cluster is downgraded only by a rollout that asks for it and is no upgrade",
         arguments: [
             (["3.5.16", "3.6.5", "3.5.31"], ["c0"]), (["3.5.30", "3.6.5"], []), (["3.5.30", "3.5.31"], ["c1"]),
             (["3.6.5", "3.6.6"], ["c0", "c1"]),
         ] as [([String], [String])])
     func newer(versions: [String], written: [String]) throws {
-        var bench = Bench(versions.count, patch: [:])
-        bench.rollout.spec.change.version = "3.5.30"
-        for (number, version) in versions.enumerated() { bench["c\(number)"].cluster.spec.version = version }
-        try bench.runUntil(.completed)
-        #expect(bench.written == written)
-        #expect(bench.status.clusters.allSatisfy { $0.state != .skipped || $0.reason == "Newer" })
+        for isAsked in [true, false] {
+            var bench = Bench(versions.count, patch: [:])
+            bench.rollout.spec.change.version = "3.5.30"
+            bench.rollout.spec.change.downgrade = isAsked
+            for (number, version) in versions.enumerated() { bench["c\(number)"].cluster.spec.version = version }
+            try bench.runUntil(.completed)
+            #expect(bench.written == (isAsked || versions[0] == "3.5.16" ? written : []))
+            #expect(bench.status.clusters.allSatisfy { $0.state != .skipped || $0.reason == "Newer" })
+        }
     }
 
     @Test("A revert names each changed cluster that it leaves out, and no other")

@@ -17,6 +17,15 @@ from specs.protection import Protections, explicit, is_on
 from system import processes, shell, within
 
 
+def left_version(record, wanted):
+    """The highest version of a member, if the wanted one is lower; otherwise None."""
+    def numbers(version):
+        return [int(number) for number in re.findall(r'\d+', version or '')]
+    versions = [dig(member, 'settings.version') for member in dig(record, 'status.members', [])]
+    highest = max(versions, key=numbers, default=None)
+    return highest if numbers(wanted) < numbers(highest) else None
+
+
 class Life:
     def __init__(self, plan, out):
         self.plan, self.out, self.began = plan, out, time.time()
@@ -106,6 +115,8 @@ class Life:
             spec = replaced(record['spec'], path, value)
             if kind == 'ec':
                 spec = explicit(record['spec'], spec)
+                if path == 'version':
+                    spec = replaced(spec, 'downgradeFrom', left_version(record, value))
             return self.protections.announce(record, spec) if (kind, name) == ('ec', self.current) else spec
         kind, name = target or ('ec', self.current)
         self.log(f'  edit {path}: {json.dumps(value)}')

@@ -50,9 +50,14 @@ public struct Admission: Sendable {
         self.problems = problems
     }
 
+    /// The dangerous effects of a write, for clients that show no plan.
+    func dangers(_ new: Value, replacing old: Value?, _ kind: Kind) async -> [APIWarning] {
+        await effects(new, old, kind).filter(\.dangerous).map(APIWarning.effect)
+    }
+
     /// The warnings about a write that changes the spec: first those about the change, then those about the record.
     func allWarnings(_ new: Value, replacing old: Value?, _ kind: Kind, _ isTrial: Bool) async -> [APIWarning] {
-        let dangers: [APIWarning] = await effects(new, old, kind).filter(\.dangerous).map(APIWarning.effect)
+        let dangers: [APIWarning] = await self.dangers(new, replacing: old, kind)
         guard let old else {
             return await dangers + (creationWarnings(new, kind) + warnings(new, kind)).map(APIWarning.plain)
         }

@@ -183,7 +183,7 @@ extension RecordEndpoint {
         _ record: Record, _ target: RecordTarget, status: Int = 200, _ warnings: [APIWarning]
     ) -> HTTPServerResponse {
         let document = target.subresource == .scale ? Scale.document(of: record.document) : record.document
-        return .json(document, status: status, headers: WarningHeaders.headers(warnings))
+        return .json(document, status: status, headers: WarningHeaders.headers(warnings, about: record.id))
     }
 
     func write(
@@ -278,7 +278,9 @@ extension RecordEndpoint {
                 InvalidRecord(kind: registered.kind.name, name: name, problems: problems), of: registered.kind)
         }
         // The warnings concern the spec, so they are not repeated for a change of labels.
-        guard new["spec"] != old?["spec"] else { return warnings }
+        guard new["spec"] != old?["spec"] else {
+            return warnings + (await admission.dangers(new, replacing: old, registered.kind))
+        }
         return warnings + (await admission.allWarnings(new, replacing: old, registered.kind, parameters.isDryRun))
     }
 }

@@ -19,7 +19,7 @@ struct RecordRemoval: Sendable {
 
     func delete(_ request: HTTPServerRequest, _ id: RecordID) async throws(APIStatus) -> HTTPServerResponse {
         let outcome: Outcome = try await remove(id, try Self.options(request))
-        let headers: [HTTPServerField] = WarningHeaders.headers(outcome.warnings.map(APIWarning.plain))
+        let headers: [HTTPServerField] = WarningHeaders.headers(outcome.warnings.map(APIWarning.plain), about: id)
         switch outcome.deletion {
         case .pending(let record): return .json(record.document, headers: headers)
         case .removed(let record):
@@ -51,14 +51,14 @@ struct RecordRemoval: Sendable {
         let options = try Self.options(request)
         let list = try await answering { () async throws(StoreError) in try await store.list(query) }
         var removed: [Value] = []
-        var warnings: [String] = []
+        var warnings: [(warning: APIWarning, record: RecordID?)] = []
         for isTrial in options.isDryRun ? [true] : [true, false] {
             var step = options
             step.isDryRun = isTrial
             removed = []
             for record in list.records {
                 guard let outcome = try await removeIfPresent(record.id, step) else { continue }
-                if isTrial { warnings += outcome.warnings }
+                if isTrial { warnings += outcome.warnings.map { (.plain($0), record.id) } }
                 switch outcome.deletion {
                 case .pending(let last), .removed(let last): removed.append(last.document)
                 }
@@ -69,7 +69,7 @@ struct RecordRemoval: Sendable {
             [
                 "kind": .string("\(kind.name)List"), "apiVersion": .string(kind.apiVersion),
                 "metadata": ["resourceVersion": .string(String(store.revision))], "items": .array(removed),
-            ], headers: WarningHeaders.headers(warnings.map(APIWarning.plain)))
+            ], headers: WarningHeaders.headers(warnings))
     }
 
     /// Deletes a record; returns nil if it does not exist.

@@ -41,7 +41,14 @@ package struct AuthoredWrites: Sendable {
                 guard current[path: "metadata", "uid"]?.string == write.uid,
                     current[path: "metadata", "generation"]?.integer == write.generation
                 else { throw APIStatus(StoreError.stale(id)) }
-                return current.merging(patch: ["spec": write.patch])
+                let changed: Value = current.merging(patch: ["spec": write.patch])
+                // The rollout has selected the cluster for a downgrade, or reverts its own change.
+                let version: String? = write.patch["version"]?.string
+                guard let permit = (try? EtcdCluster(document: current))?.downgradePermit(for: version) else {
+                    return changed
+                }
+                let annotations: Value = [EtcdCluster.downgradeKey: permit].encoded
+                return changed.merging(patch: ["metadata": ["annotations": annotations]])
             }.warnings
             if !isTrial { await audit?.add(AuditEntry(action(.patch), of: requester, at: now())) }
             // The plan for the members of one cluster is too much detail for a fleet.

@@ -1,0 +1,35 @@
+package import Model
+
+/// The other records on which the effects of a write depend.
+package struct EffectFacts {
+    /// A group of records that ``WriteEffects/needs(_:replacing:of:)`` asks for.
+    package enum Need {
+        case clustersOfNamespace
+        case allClusters
+        case hosts
+        case rollouts
+    }
+
+    package var clusters: [EtcdCluster] = []
+    package var hosts: [EtcdHost] = []
+    package var rollouts: [EtcdRollout] = []
+    let now: Timestamp
+
+    package init(now: Timestamp) { self.now = now }
+
+    /// The machines as placement sees them, the controller's own first; `changed` stands for the record of its name.
+    package func machines(with changed: EtcdHost? = nil) -> [HostView] {
+        var machines: [HostView] = []
+        for stored in hosts {
+            var record: EtcdHost = stored
+            if let changed, changed.metadata.name == stored.metadata.name {
+                record.metadata.labels = changed.metadata.labels
+                record.spec = changed.spec
+            }
+            let isOwn: Bool = record.metadata.name == HostName.own
+            let machine: HostView = HostView(record, isOwn: isOwn, isSilent: !isOwn && !record.status.answers, at: now)
+            machines.insert(machine, at: isOwn ? 0 : machines.endIndex)
+        }
+        return machines
+    }
+}

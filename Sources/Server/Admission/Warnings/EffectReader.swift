@@ -1,0 +1,39 @@
+import Model
+import Plans
+import Store
+
+/// Reads the records on which the effects of a write depend.
+struct EffectReader {
+    let store: RecordStore
+
+    func effects(_ new: Value?, replacing old: Value?, of kind: Kind) async -> [RecordEffect] {
+        var facts: EffectFacts = EffectFacts(now: .now)
+        var failure: StoreError?
+        do throws(StoreError) {
+            for need in WriteEffects.needs(new, replacing: old, of: kind) {
+                switch need {
+                case .hosts: facts.hosts = try await all(EtcdHost.self)
+                case .rollouts: facts.rollouts = try await all(EtcdRollout.self)
+                case .allClusters: facts.clusters = try await all(EtcdCluster.self)
+                case .clustersOfNamespace:
+                    let namespace: String? = old?[path: "metadata", "namespace"]?.string
+                    facts.clusters = try await all(EtcdCluster.self, in: namespace)
+                }
+            }
+        } catch {
+            failure = error
+        }
+        let effects: [RecordEffect] = WriteEffects.of(new, replacing: old, of: kind, facts)
+        guard let failure else { return effects }
+        let object: String = "perhaps more: other records cannot be read (\(failure))"
+        return effects + [RecordEffect(.changes, object, dangerous: true)]
+    }
+
+    private func all<Object: Resource>(
+        _ type: Object.Type, in namespace: String? = nil
+    ) async throws(StoreError) -> [Object] {
+        try await ProposedSet.once("effects \(type.kind.name) \(namespace ?? "*")") { () async throws(StoreError) in
+            try await store.list(type, in: namespace)
+        }
+    }
+}
