@@ -16,8 +16,8 @@ package enum WriteEffects {
         func describe<Record: Resource>(_ rule: (Record?, Record?, EffectFacts, inout EffectList) -> Void) {
             var future: Value? = new
             if kind.hasStatus, let old { future?["status"] = old["status"] }
-            let after: Record? = future.flatMap { try? Record(document: $0) }
-            let before: Record? = old.flatMap { try? Record(document: $0) }
+            let after: Record? = read(future)
+            let before: Record? = read(old)
             guard (after == nil) == (new == .none), (before == nil) == (old == .none) else {
                 let verb: RecordEffect.Verb = new == .none ? .deletes : .replaces
                 return list.add(verb, "a record that cannot be read, with unknown effects", dangerous: true)
@@ -48,6 +48,12 @@ package enum WriteEffects {
         default: break
         }
         return list.all
+    }
+
+    /// A stored record has its effects also if it breaks a newer rule.
+    private static func read<Record: Resource>(_ document: Value?) -> Record? {
+        var decoding: Decoding = .ignoringUnknownFields
+        return document.flatMap { try? Record(unvalidated: $0, &decoding) }
     }
 
     /// The other records that the effects of a write depend on; most writes need none.
