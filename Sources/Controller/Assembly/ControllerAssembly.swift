@@ -59,6 +59,7 @@ public struct ControllerAssembly: Sendable {
     let watches: JobBoard<Never, DataReading>
     let migrations: JobBoard<Never, MigrationResult>
     let retirements: JobBoard<Never, RetirementLook>
+    let marks: JobBoard<Never, Void>
     let migrationBoard: MigrationBoard
     let gatewayBoard: GatewayBoard = GatewayBoard()
     let gatewayInstances: GatewayInstances
@@ -152,6 +153,7 @@ public struct ControllerAssembly: Sendable {
         // A watch waits most of its time, and those of a large fleet must all end within an hour.
         watches = JobBoard("watches of writes", limit: 32, wakeups: wakeups, logger: logger)
         migrations = JobBoard("migrations", limit: 5000, wakeups: wakeups, logger: logger)
+        marks = JobBoard("marks of retirements", limit: 100_000, wakeups: wakeups, logger: logger)
         retirements = JobBoard("checks of retired clusters", limit: 100_000, wakeups: wakeups, logger: logger)
         gatewayInstances = GatewayInstances(hosts: local.hosts) { try await store.list(EtcdGateway.self, in: $0) }
         trafficPolicies = TrafficPolicyKeeper(store: store, wakeups: wakeups, observations: observations)
@@ -219,6 +221,7 @@ public struct ControllerAssembly: Sendable {
             installed: installedEtcd, finder: members, membership: membership, observer: observing, probes: probes,
             budget: budget,
             restores: restores, looks: looks, changes: changes, logs: logs, retirements: retirements,
+            endBackupWork: endWork,
             actuator: { actuator(for: $0, $1) },
             checker: {
                 RolloutChecker(
@@ -227,6 +230,7 @@ public struct ControllerAssembly: Sendable {
             },
             bootstrap: BootstrapSurveyor(
                 store: store, access: access, reach: reach, archives: archives, remains: local.remains, jobs: surveys),
+            marker: RetirementMarker(access: access, archives: archives, jobs: marks),
             creation: ClusterCreator(store: store, reach: reach, local: local, users: users), succession: succession,
             restorer: restorer, recovery: recovery,
             drills: DrillExecutor(store: store, hosts: local.hosts, turns: drillTurns), backups: backupScheduler,
@@ -287,17 +291,22 @@ public struct ControllerAssembly: Sendable {
     func deletionWatch(logger: Logger) -> DeletionWatch {
         DeletionWatch(
             store: store, planner: local.planner, observing: observing, witness: witness, secretUsers: secretUsers,
-            finder: members,
-            endWork: { [logs, rights, copies, drillTurns, sealing, storageChecks, merges, retirements] uid in
-                await retirements.forget(recordWith: uid)
-                await merges.forget(recordWith: uid)
-                await storageChecks.forget(recordWith: uid)
-                await sealing.jobs.forget(recordWith: uid)
-                await copies.forget(recordWith: uid)
-                await logs.forget(recordWith: uid)
-                await rights.forget(recordWith: uid)
-                drillTurns.release(uid)
-            }, logger: logger)
+            finder: members, endWork: endWork, logger: logger)
+    }
+
+    /// Cancels the jobs that run beside the passes over the cluster with a uid.
+    private var endWork: @Sendable (String) async -> Void {
+        { [logs, rights, copies, drillTurns, sealing, storageChecks, merges, retirements, marks] uid in
+            await retirements.forget(recordWith: uid)
+            await marks.forget(recordWith: uid)
+            await merges.forget(recordWith: uid)
+            await storageChecks.forget(recordWith: uid)
+            await sealing.jobs.forget(recordWith: uid)
+            await copies.forget(recordWith: uid)
+            await logs.forget(recordWith: uid)
+            await rights.forget(recordWith: uid)
+            drillTurns.release(uid)
+        }
     }
 
     /// The job that makes the stored change of a cluster.

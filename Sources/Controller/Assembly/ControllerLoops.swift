@@ -110,7 +110,7 @@ public enum ControllerLoops {
             parts.observer, parts.jobs, parts.presence, parts.chores, parts.logs, parts.rights, parts.copies,
             parts.restores,
             parts.deferrable, parts.probes, parts.sealing.jobs, parts.storageChecks, parts.merges,
-            parts.migrations, parts.retirements, parts.changes, parts.looks, parts.surveys, parts.readings,
+            parts.migrations, parts.retirements, parts.marks, parts.changes, parts.looks, parts.surveys, parts.readings,
             parts.watches,
             parts.events, parts.leaks, parts.trends, parts.budget, parts.pools,
             parts.mirrorLoop(options, logger: logger, metrics: metrics), parts.memberWatch, parts.gatewayOrphans,

@@ -25,10 +25,13 @@ struct ClusterParts: Sendable {
     let changes: JobBoard<Never, ChangeResult>
     let logs: JobBoard<ChangeLogPlan.Progress, Int64>
     let retirements: JobBoard<Never, RetirementLook>
+    /// Cancels the jobs that keep the backups and the change log of the record with a uid.
+    let endBackupWork: @Sendable (String) async -> Void
     let actuator: @Sendable (EtcdCluster, ClusterAction) -> ClusterActuator
     let checker: @Sendable (EtcdCluster, _ before: Int64?, _ versions: [String]) -> RolloutChecker
 
     @Box var bootstrap: BootstrapSurveyor
+    @Box var marker: RetirementMarker
     @Box var creation: ClusterCreator
     @Box var succession: SuccessionExecutor
     @Box var restorer: RestoreExecutor

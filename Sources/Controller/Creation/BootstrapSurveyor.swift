@@ -135,7 +135,12 @@ struct BootstrapSurveyor: Sendable {
 }
 
 extension BootstrapStage: WorkedStage {
-    static func facts(of _: EtcdCluster, in _: ClusterPass, from _: ClusterParts) -> BootstrapFacts { BootstrapFacts() }
+    static func facts(of cluster: EtcdCluster, in _: ClusterPass, from parts: ClusterParts) async throws
+        -> BootstrapFacts
+    {
+        let migrations: [EtcdMigration] = try await parts.store.list(EtcdMigration.self, in: cluster.metadata.namespace)
+        return BootstrapFacts(isDestination: CopySource.migration(to: cluster, among: migrations) != nil)
+    }
 
     static func perform(
         _ effect: BootstrapEffect, for cluster: EtcdCluster, noting facts: inout BootstrapFacts,

@@ -15,7 +15,7 @@ struct MigrationPreflight: MigrationJob {
     let staging: SnapshotStaging
     let events: EventRecorder
 
-    /// Runs all checks.
+    /// Runs all checks; the result `ended` asks for another run, because the destination is starting.
     ///
     /// - Throws: `MigrationFailure`.
     func run() async throws -> MigrationResult {
@@ -23,6 +23,7 @@ struct MigrationPreflight: MigrationJob {
         let source = try await work.source()
         try requireHealth(of: source, "the source")
         try requireNoAlarm(at: source)
+        try await requireKnownFreezes(at: source)
         if migration.spec.method != .v2ToV3 { try await checkUsers(of: source) }
         if migration.spec.cutover.mode != .never,
             let failure = GatewayHandover.objection(migration, try await work.gateways.moving(with: migration))
@@ -54,16 +55,20 @@ struct MigrationPreflight: MigrationJob {
         }
         switch migration.spec.method {
         case .exact, .snapshot:
-            try requireNew(record)
-            try await requireVersion(record.spec.version, from: source, in: record)
-            try await requireRoom(source, in: record)
-            try requireQuota(record.appliedSpec.storage.quota, source, in: record)
-            warnOfLimits(await source.flags().args, record.spec.args, Self.changeFlags(of: record))
+            guard try await DestinationCheck(work: work).isFillable(record) else { return .ended }
+            var filled: EtcdCluster = record
+            if !record.hasRestore {
+                // It gets new members, and inherits what its spec leaves open.
+                filled.status = EtcdClusterStatus()
+                filled.succeed(source.cluster, without: migration.spec.destination?.without ?? [])
+            }
+            try await requireVersion(filled.spec.version, from: source, in: filled)
+            try await requireRoom(source, in: filled)
+            try requireQuota(filled.appliedSpec.storage.quota, source, in: filled)
+            warnOfLimits(await source.flags().args, filled.spec.args, Self.changeFlags(of: filled))
             return .fit(source: source.clusterID, destination: "")
         case .copy, .v2ToV3:
-            if migration.spec.createsEmptyDestination, record.isStarting(at: clock.now) {
-                return .fit(source: source.clusterID, destination: "")
-            }
+            guard try DestinationCheck(work: work).takesKeys(record) else { return .ended }
             if let failure = migration.rollbackFreeze(
                 of: migration.spec.destinationRef, reason: "DestinationFrozen",
                 among: try await work.ends.store.list(EtcdMigration.self, in: migration.metadata.namespace))
@@ -188,6 +193,20 @@ struct MigrationPreflight: MigrationJob {
                 + "\(end.cluster.metadata.command("describe ec \(name)")) and follow the remedy of the finding")
     }
 
+    /// A freeze of a former controller may mean that the clients have already moved, and have written newer data.
+    private func requireKnownFreezes(at source: MigrationEnd) async throws {
+        let tags: Set<MemberID> = Set(source.samples.flatMap(\.alarms).filter(\.isFreeze).map(\.memberID))
+        guard !tags.isEmpty,
+            !tags.isSubset(of: try await work.ends.store.list(EtcdMigration.self, in: nil).flatMap(\.knownTags))
+        else { return }
+        let name: String = source.cluster.metadata.name
+        throw refusal(
+            "SourceFrozen",
+            "a migration that has no record here has frozen EtcdCluster \"\(name)\", so another cluster may have newer "
+                + "data; if that move is complete, remove this migration. Otherwise run "
+                + "\(source.cluster.metadata.command("describe ec \(name)")) and follow the remedy of the finding")
+    }
+
     /// If requests need a user, the controller needs rights, and an alarm would weaken the permission checks.
     private func checkUsers(of source: MigrationEnd) async throws {
         let isEnabled: Bool
@@ -258,36 +277,6 @@ struct MigrationPreflight: MigrationJob {
             MigrationFailure.userMissing,
             "the destination gets the users of the source, and the controller logs in with a certificate, which needs "
                 + "TLS; \(remedy)")
-    }
-
-    private func requireNew(_ record: EtcdCluster) throws(MigrationFailure) {
-        let name = record.metadata.name
-        guard record.metadata.deletionTimestamp == nil else {
-            throw refusal(
-                "DestinationNotNew", "EtcdCluster \"\(name)\" is being deleted; the migration waits until it is gone")
-        }
-        guard record.spec.restore?.migrationRef?.name == migration.metadata.name else {
-            throw refusal(
-                "DestinationNotNew",
-                "EtcdCluster \"\(name)\" already exists and does not belong to this migration; method "
-                    + "\(migration.spec.method.rawValue) needs a new cluster: create a migration to another name, or "
-                    + "one with method Copy")
-        }
-        switch record.status.restore?.phase {
-        case .succeeded:
-            throw refusal(
-                "DestinationNotNew",
-                "a migration of this name has already moved the data, and EtcdCluster \"\(name)\" may have newer writes "
-                    + "than the source; keep it, and run "
-                    + "\(migration.metadata.command("delete em \(migration.metadata.name)")). To move the data again, "
-                    + "create a migration to another name")
-        case .failed:
-            throw refusal(
-                "DestinationNotNew",
-                "EtcdCluster \"\(name)\" is left from an earlier migration of this name that did not complete; "
-                    + "run \(record.metadata.command("delete ec \(name) --unprotect")), and this migration continues")
-        default: break
-        }
     }
 
     /// A member with an older minor version cannot read the data of a newer one, and some versions lose leases.

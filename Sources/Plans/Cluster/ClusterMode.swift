@@ -51,7 +51,9 @@ package enum ClusterMode: Int, CaseIterable, Sendable {
     >
 
     package typealias Opening = Stages<ConnectionStage, RetirementStage, RecoveryRequestStage>
-    package typealias Preparation = Stages<Opening, SettingsStage, UndeletionStage, SuccessionStage, Certificates>
+    package typealias Preparation = Stages<
+        Opening, RetirementMarkStage, ClearingStage, SettingsStage, UndeletionStage, SuccessionStage, Certificates
+    >
     package typealias Certificates = Stages<PeerURLStage, SecretRemovalStage, CertificateStage, LastCertificateStage>
     package typealias Observation = Stages<
         SealingStage, DrillStage, OwnedInspectionStage, EvidenceStage, ScheduleStage, RestoreMapStage, BackupCopyStage,

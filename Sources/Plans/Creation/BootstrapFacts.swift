@@ -14,7 +14,10 @@ package struct BootstrapFacts: RoundFacts {
     /// Nil while the job runs.
     package var survey: BootstrapSurvey?
 
-    package init() {}
+    /// Whether a migration that has not ended names the cluster as its destination.
+    let isDestination: Bool
+
+    package init(isDestination: Bool = false) { self.isDestination = isDestination }
 }
 
 /// What the storages of a new cluster have of its namespace and name.

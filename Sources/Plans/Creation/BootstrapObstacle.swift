@@ -5,6 +5,8 @@ import Model
 enum BootstrapObstacle {
     /// The spec does not say what to do with the backups of another controller.
     case undecided(StoredIncarnation)
+    /// A migration has moved the clients of the former cluster to another one, which has the newer data.
+    case retired(StoredIncarnation)
     case unread(BootstrapSurvey.Failure)
     /// A storage no longer shows the backups that it had.
     case vanished(location: String)
@@ -21,6 +23,7 @@ enum BootstrapObstacle {
     var reason: String {
         switch self {
         case .undecided: "BackupsExist"
+        case .retired: "FormerClusterRetired"
         case .unread, .vanished: "BackupsUnknown"
         case .unclear: "IncarnationUnclear"
         case .encrypted: "KeyMissing"
@@ -32,7 +35,7 @@ enum BootstrapObstacle {
     /// When the storages are read again; a change of the record does not wait for that.
     var pause: Duration {
         switch self {
-        case .undecided, .unclear, .encrypted: .seconds(60)
+        case .undecided, .retired, .unclear, .encrypted: .seconds(60)
         case .unread, .vanished, .answering, .active: .seconds(10)
         case .watching: .seconds(4)
         }
@@ -46,6 +49,9 @@ enum BootstrapObstacle {
         case .undecided(let stored):
             return "\(stop), because \(stored.location) has backups of \(former) that this controller never knew "
                 + "(\(stored.summary))"
+        case .retired(let stored):
+            return "\(stop), because a migration has moved the clients of \(former) to another cluster, so the backups "
+                + "in \(stored.location) have old data (\(stored.summary))"
         case .unread(let failure):
             return "\(stop), because \(failure.field) cannot be read and may have backups of \(former): "
                 + failure.problem.withoutFullStop
@@ -74,6 +80,10 @@ enum BootstrapObstacle {
         var remedy: Remedy
         switch self {
         case .undecided: remedy = "To restore its latest state, run \(command(.restoreOrEmpty))."
+        case .retired(let stored):
+            let choice: String = "\(EtcdCluster.bootstrapIncarnationKey)=\(stored.name)"
+            remedy = "Remove the manifests of this cluster and of its migration. "
+            remedy += "If its successor is lost, run \(cluster.command("annotate ec \(cluster.name) \(choice)"))."
         case .unread: remedy = "Repair the storage, or correct spec.backup; the cluster then continues by itself."
         case .vanished: remedy = "If a mount is missing, mount it again."
         case .unclear(let choices, _):

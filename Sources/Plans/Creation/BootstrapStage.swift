@@ -23,7 +23,11 @@ package enum BootstrapStage: ClusterStage {
         guard cluster.spec.backup != nil, cluster.spec.bootstrap != .empty else { return startEmpty(cluster) }
         do {
             try facts.after(.survey)
-            guard let survey = facts.survey else { return awaitSurvey(cluster, now: pass.now) }
+            guard var survey = facts.survey else { return awaitSurvey(cluster, now: pass.now) }
+            if facts.isDestination || cluster.status.clearing == .finished {
+                // These are the backups of the empty members that a destination had before its migration.
+                survey.found.removeAll { $0.revision == EtcdCluster.unwrittenRevision }
+            }
             var step: Round = Round(cluster)
             switch verdict(&step.record, survey) {
             case .empty: return startEmpty(cluster)
@@ -63,9 +67,12 @@ package enum BootstrapStage: ClusterStage {
         watch.location = last.location
         former.note(in: &watch, at: survey.time)
         cluster.status.bootstrap = watch
+        let named: String? = cluster.metadata.annotations[EtcdCluster.bootstrapIncarnationKey]
+        if named == nil, former.all.contains(where: { $0.name == last.name && $0.isRetired }) {
+            return .wait(.retired(last))
+        }
         guard restores else { return .wait(.undecided(last)) }
         if let url = former.all.compactMap(\.answering).first { return .wait(.answering(url: url)) }
-        let named: String? = cluster.metadata.annotations[EtcdCluster.bootstrapIncarnationKey]
         let rivals: [StoredIncarnation] = former.rivals(of: last)
         guard let chosen = named.map(former.best(named:)) ?? (rivals.isEmpty ? last : nil) else {
             return .wait(.unclear([last] + rivals, named: named))

@@ -45,6 +45,8 @@ package indirect enum MemberEffect: Equatable, Sendable {
     case quarantineFormerData
     /// Quarantines or deletes the data of a deleted cluster, by its deletion policy, and gives up its ports.
     case disposeOfData
+    /// Quarantines the data of stopped members whose record gets new ones, and gives up their ports.
+    case giveUpMembers(reason: String)
     /// Makes the record the owner of the homes that it adopts.
     ///
     /// Members with TLS are stopped first: the record that was lost had their authority, so all of them need

@@ -29,6 +29,8 @@ package struct MigrationFacts: RoundFacts {
     @Indirect var restore: ClusterRestoreStatus?
     /// Why the destination cannot continue with its copy; nil if it can.
     var lossOfCopy: String?
+    /// Whether the destination has other data than the one that this migration would give its members.
+    var isDestinationTaken: Bool = false
     /// Why the members of the destination do not start; nil if nothing is known against them.
     var startFailure: StartFailure?
     /// The uid of the destination's record; nil if it does not exist, or was created again.
@@ -177,6 +179,8 @@ package struct MigrationFacts: RoundFacts {
                 if record.needsRefill, restore?.seeding == status.seeding {
                     lossOfCopy = record.status.conditions[.restored]?.message
                 }
+            } else {
+                isDestinationTaken = migration.mayFill(record) && !record.isUnwritten
             }
         }
         destinationEndpoints = destination?.status.members.map(\.endpoint).filter { !$0.isEmpty } ?? []

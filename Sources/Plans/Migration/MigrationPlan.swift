@@ -81,14 +81,14 @@ package enum MigrationPlan {
     /// One question of the plan; the first that has an answer decides.
     private enum Part {
         case raiseRevision, switchGateways, findLeftoverFreeze, aftermath
-        case cancel, requireSource, liftFreeze, beginWayBack
+        case cancel, requireSource, requireDestination, liftFreeze, beginWayBack
         case preflight, seed, follow, open, cutOver
     }
 
     private static func parts(for phase: MigrationPhase) -> [Part] {
         // A stored switch of gateways comes first, because their clients wait.
         let always: [Part] = [.raiseRevision, .switchGateways, .findLeftoverFreeze]
-        let beforeEnd: [Part] = always + [.cancel, .requireSource, .liftFreeze, .beginWayBack]
+        let beforeEnd: [Part] = always + [.cancel, .requireSource, .requireDestination, .liftFreeze, .beginWayBack]
         return switch phase {
         case .preflight: beforeEnd + [.preflight]
         case .seeding: beforeEnd + [.seed]
@@ -129,6 +129,13 @@ package enum MigrationPlan {
                 spec.goal != .failedOver && status.conditions[.sourceServes] == nil && spec.cutover.mode != .never
             guard facts.isSourceLeaving, isNeeded else { return nil }
             return .end(.failed, "EtcdCluster \"\(spec.sourceRef.name)\" is being deleted")
+        // The preflight waits for another destination.
+        case .requireDestination:
+            guard facts.isDestinationTaken, status.phase != .preflight else { return nil }
+            return .end(
+                .failed,
+                "EtcdCluster \"\(spec.destinationRef.name)\" got data of its own before it was filled, and keeps it; "
+                    + "create a migration to another name")
         // During a failover the lost source may stay frozen.
         case .liftFreeze: return status.freezeTime != nil && spec.goal != .failedOver ? thaw(facts) : nil
         case .beginWayBack: return WayBackPlan.beginning(migration, facts)

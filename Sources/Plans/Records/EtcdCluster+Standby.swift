@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// What differs for a cluster that follows the source of a migration; all other rules for its members are the usual ones.
 extension EtcdCluster {
@@ -6,6 +6,15 @@ extension EtcdCluster {
 
     /// Whether most members of a standby have lost their data, so that only a refill repairs it.
     var needsRefill: Bool { status.isFollowing && status.conditions[.restored]?.reason == Self.lossReason }
+
+    /// Whether the cluster has no data as far as its record knows, so that a migration may replace its members.
+    package var isUnwritten: Bool {
+        status.revision ?? 0 <= Self.unwrittenRevision && spec.provider == .local && !hasRestore
+            && status.retirement == nil && status.recovery == nil
+    }
+
+    /// Whether the manifest of a destination names a field, which therefore does not follow the source.
+    func keepsDeclared(_ field: String) -> Bool { isDeclaredDestination && declares(field) }
 
     /// The spec that the members of a standby follow.
     ///

@@ -121,6 +121,12 @@ extension EtcdMigration {
         status.freezeState = nil
     }
 
+    /// Whether the migration creates the data of its destination, and has not begun with another record of that name.
+    func mayFill(_ destination: EtcdCluster) -> Bool {
+        spec.method.restoresDestination && spec.reverses == nil
+            && ["", destination.metadata.uid].contains(status.destinationUID)
+    }
+
     /// Whether a cluster's record lacks that finalizer; a Local one needs none, because its members stop with it.
     package func mustHold(_ cluster: EtcdCluster) -> Bool {
         cluster.spec.provider != .local && !cluster.metadata.finalizers.contains(sourceHold)

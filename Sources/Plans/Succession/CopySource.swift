@@ -12,6 +12,8 @@ package struct CopySource: Equatable, Sendable {
     package var dropped: [String] = []
     /// Whether the migration names the etcd version of the copy.
     package var namesVersion: Bool = false
+    /// The name of the migration, if it creates the data of the copy's members.
+    var filling: String?
     /// Whether the copy takes over without the last changes of the source.
     var isFailedOver: Bool = false
     /// A client URL at which other machines reached the source; nil if the copy needs no such address.
@@ -43,6 +45,7 @@ package struct CopySource: Equatable, Sendable {
         self.init(name: record.metadata.name, settings: SourceSettings(of: record), record: record)
         dropped = migration.spec.destination?.without ?? []
         namesVersion = migration.spec.destination?.version != nil
+        filling = migration.spec.method.restoresDestination ? migration.metadata.name : nil
         isFailedOver = migration.spec.goal == .failedOver
         let ends = [migration.spec.sourceRef.name, migration.spec.destinationRef.name]
         let instances = gateways.filter { ends.contains($0.clusterName) }.flatMap(\.status.instances)

@@ -14,7 +14,8 @@ enum StandbyUser {
     ) throws(Awaited<SuccessionEffect>) {
         let cluster: EtcdCluster = step.record
         guard let wanted = source.settings.spec.auth, let restore = cluster.spec.restore, restore.inherit == true,
-            !restore.without.contains("auth"), !cluster.spec.paused, !keepsUsers(cluster, from: source)
+            !restore.without.contains("auth"), !cluster.spec.paused, !keepsUsers(cluster, from: source),
+            !cluster.keepsDeclared("auth")
         else { return }
         if let own = cluster.spec.auth?.secretRef.name {
             if own == wanted.secretRef.name { step.record.status.inheritedAuthSecret = own }

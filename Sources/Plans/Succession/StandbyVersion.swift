@@ -23,7 +23,9 @@ package enum StandbyVersion {
             return step.record.status.conditions.removeAll { $0.type == .refillable }
         }
         var refusal = facts.failure?.description
-        if source.namesVersion || cluster.spec.restore?.inherit != true || cluster.spec.paused {
+        if source.namesVersion || cluster.spec.restore?.inherit != true || cluster.spec.paused
+            || cluster.keepsDeclared("version")
+        {
             refusal = "the standby keeps the version that a user chose"
         }
         if refusal == nil {

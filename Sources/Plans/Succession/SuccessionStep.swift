@@ -139,15 +139,16 @@ package enum SuccessionStep {
         let (stored, settings) = (heritage.stored, heritage.settings)
         let dropped = cluster.spec.restore?.without ?? source.dropped
         var copy = stored
+        DestinationClaim.advance(&copy, from: source, with: settings)
         if copy.spec.restore?.inherit ?? false {
             // Users that were removed from the source must not return.
             if isLate, !dropped.contains("auth"), settings.spec.auth?.secretRef == copy.spec.auth?.secretRef,
-                !StandbyUser.keepsUsers(copy, from: source)
+                !StandbyUser.keepsUsers(copy, from: source), !copy.keepsDeclared("auth")
             {
                 copy.spec.auth = nil
             }
             // A standby has the backups of a new cluster only until its source has a policy.
-            if isLate, settings.spec.backup != nil, copy.spec.backup == .safe,
+            if isLate, settings.spec.backup != nil, copy.spec.backup == .safe, !copy.keepsDeclared("backup"),
                 !(dropped + heritage.untrusted).contains("backup")
             {
                 copy.spec.backup = nil
@@ -157,7 +158,7 @@ package enum SuccessionStep {
         }
         let isInherited = (!copy.hasRestore || copy.spec.restore?.inherit == true) && !dropped.contains("tls")
         if isInherited, !isLate, copy.spec.tls?.automatic ?? false, heritage.isCertificateUsable,
-            let name = settings.importedSecret
+            let name = settings.importedSecret, !copy.declares("tls")
         {
             copy.spec.tls = ClusterTLS()
             copy.spec.tls?.secretRef = LocalReference(name: name)

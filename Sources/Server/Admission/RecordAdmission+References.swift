@@ -35,8 +35,14 @@ extension RecordAdmission {
             let method = new[path: "spec", "method"]?.string.flatMap(MigrationMethod.init(rawValue:)) ?? .exact
             let source = [("spec.sourceRef", EtcdCluster.kind)]
             let isCreated = method.restoresDestination || method == .copy && new[path: "spec", "destination"] != nil
-            return isCreated ? source : source + [("spec.destinationRef", EtcdCluster.kind)]
+            return isCreated || isFromFolder(new) ? source : source + [("spec.destinationRef", EtcdCluster.kind)]
         default: return []
         }
+    }
+
+    /// Whether kubectl applies the record, which writes the other files of a folder before or after it.
+    private static func isFromFolder(_ new: Value) -> Bool {
+        var decoding: Decoding = .ignoringUnknownFields
+        return ProposedSet.current == nil && ObjectMeta.decode(new["metadata"] ?? [:], &decoding)?.isApplied == true
     }
 }

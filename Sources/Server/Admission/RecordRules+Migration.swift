@@ -71,7 +71,10 @@ extension RecordRules {
         guard let old else {
             var problems: [FieldProblem] = []
             if new.spec.goal != .migrated {
-                problems.append(FieldProblem("spec.goal", .invalid, "must be Migrated in a new record"))
+                problems.append(
+                    FieldProblem(
+                        "spec.goal", .invalid,
+                        "must be Migrated in a new record; if the migration has ended, remove its manifest"))
             }
             if new.spec.cutover.source == .removed { problems.append(removal) }
             if new.spec.reverses != nil {

@@ -172,7 +172,8 @@ struct MigrationTroubleTests {
             try await fixture.apply(ControllerFixture.manifest("orders", size: 1))
             try await fixture.apply(ControllerFixture.manifest("taken", size: 1))
             let endpoint = try await fixture.waitForCluster("orders").status.members[0].endpoint
-            try await fixture.waitForCluster("taken")
+            let taken = try await fixture.waitForCluster("taken").status.members[0].endpoint
+            #expect(try await Etcdctl.attempt(taken, ["put", "own", "key"]).status == 0)
             try await fixture.succeed("migrate", "orders", "taken", "--wait=false", "--without", "tls,backup")
             try await expect("DestinationNotNew", "orders-to-taken", fixture)
             try await fixture.succeed("delete", "ec", "taken", "--unprotect")

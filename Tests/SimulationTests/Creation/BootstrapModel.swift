@@ -4,7 +4,9 @@ import Model
 
 /// Reads the storages of a new cluster, like `BootstrapSurveyor`.
 extension BootstrapStage: ModelledStage {
-    static func facts(of _: EtcdCluster, in _: ClusterPass, _: ControllerModel) -> BootstrapFacts { BootstrapFacts() }
+    static func facts(of cluster: EtcdCluster, in _: ClusterPass, _ controller: ControllerModel) -> BootstrapFacts {
+        BootstrapFacts(isDestination: CopySource.migration(to: cluster, among: controller.store.migrations.all) != nil)
+    }
 
     static func perform(
         _ effect: BootstrapEffect, for cluster: EtcdCluster, noting facts: inout BootstrapFacts,

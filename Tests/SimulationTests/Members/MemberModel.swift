@@ -70,6 +70,13 @@ struct MemberModel {
                 }
                 world.quarantine(home, reason: "the cluster was deleted")
             }
+        case .giveUpMembers(let reason):
+            for member in cluster.hostedMembers {
+                guard let home = try host(member.hostName).home(member.name, of: cluster.status.incarnation) else {
+                    continue
+                }
+                world.quarantine(home, reason: reason, isCopy: true)
+            }
         case .handOver: if cluster.plannedMembers.contains(where: \.usesTLS) { try stop(cluster) }
         case .takeBack:
             for member in cluster.hostedMembers {
@@ -167,7 +174,7 @@ struct MemberModel {
     /// Checks that members which serve clients are stopped together only because a user wants that.
     private func requireNoClients(at homes: [Home], of cluster: EtcdCluster) {
         guard !cluster.spec.hibernated, cluster.metadata.deletionTimestamp == nil,
-            cluster.status.retirement?.state != .stopped,
+            cluster.status.retirement?.state != .stopped, [nil, .finished].contains(cluster.status.clearing),
             cluster.status.phase != .hibernated, cluster.status.lastOperation?.type != "Adopt"
         else { return }
         let serving = homes.first { $0.servesClients }

@@ -40,6 +40,7 @@ package enum StoredIncarnations {
                 incarnation.firstStored = first.modified
                 incarnation.lastSegment = logged.max()
                 incarnation.writes = Array((logged + own.map(\.modified)).sorted().suffix(mostWrites))
+                incarnation.isRetired = RetirementMark.isSet(for: id.incarnation, among: listing.objects.map(\.key))
                 all.append(Found(incarnation: incarnation, manifest: manifest))
             }
             return all.sorted { $0.incarnation.name < $1.incarnation.name }

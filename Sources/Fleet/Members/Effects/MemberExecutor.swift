@@ -42,6 +42,7 @@ package struct MemberExecutor: Sendable {
                 try await hosts.reach(host.name) { try await quarantineFormerData(of: cluster, on: $0) }
             }
         case .disposeOfData: try await disposeOfData(of: cluster)
+        case .giveUpMembers(let reason): try await giveUpMembers(of: cluster, reason: reason)
         case .handOver: try await handOver(cluster)
         case .takeBack(let uid): try await takeBack(cluster, from: uid)
         case .removeStaging: try await staging.removeStaging(of: cluster)
@@ -246,6 +247,19 @@ package struct MemberExecutor: Sendable {
             }
             processes.forget(identity)
         }
+        try await releaseReservations(of: cluster)
+    }
+
+    private func giveUpMembers(of cluster: EtcdCluster, reason: String) async throws {
+        for member in cluster.hostedMembers {
+            let identity: MemberIdentity = cluster.identity(of: member)
+            try await hosts.host(of: member).quarantine(identity, reason: reason, copy: nil, record: nil)
+            processes.forget(identity)
+        }
+        try await releaseReservations(of: cluster)
+    }
+
+    private func releaseReservations(of cluster: EtcdCluster) async throws {
         planned[cluster.metadata.uid] = nil
         hosts.ledger.withLock { $0.forget(clusterWith: cluster.metadata.uid) }
         for (host, members) in try hosts.placed(cluster) {
