@@ -1,4 +1,5 @@
 import Model
+import Store
 
 /// The action of a request, in the terms of access rules.
 struct AccessAttributes: Sendable, Hashable {
@@ -35,6 +36,8 @@ struct AccessAttributes: Sendable, Hashable {
             verb.rawValue, group: kind.group, plural: kind.plural, subresource: subresource, namespace: namespace,
             name: name)
     }
+
+    init(_ verb: AccessVerb, _ id: RecordID) { self.init(verb, id.kind, namespace: id.namespace, name: id.name) }
 
     /// The namespace of the action; empty for all namespaces, and for objects without a namespace.
     var namespace: String {

@@ -163,7 +163,7 @@ final class AccessControl: Sendable {
     }
 
     /// The mask for the records of a kind; nil if nothing in them can be hidden from the user.
-    private func mask(of kind: Kind, for requester: Requester) -> AnswerMask? {
+    func mask(of kind: Kind, for requester: Requester) -> AnswerMask? {
         guard !requester.groups.contains(Role.adminGroup) else { return nil }
         if kind.isConfidential {
             return AnswerMask(kind: kind, isMasked: masking(for: requester)) { SecretMask.masked($0) }

@@ -23,6 +23,16 @@ struct RecordGate: Sendable {
         shown(try await store.get(id))
     }
 
+    /// Returns a record with all values, which the caller must not show; nil if it does not exist.
+    func unmaskedRecord(_ id: RecordID) async throws(APIStatus) -> Record? {
+        do throws(StoreError) {
+            return try await store.get(id)
+        } catch {
+            guard case .notFound = error else { throw APIStatus(error) }
+            return nil
+        }
+    }
+
     /// Lists records with all values; the caller masks the response with ``AnswerMask``.
     func list(_ query: StoreQuery) async throws(StoreError) -> RecordList {
         try await store.list(query)
@@ -89,11 +99,21 @@ struct RecordGate: Sendable {
         }
     }
 
-    private func shown(_ record: Record) -> Record {
+    /// Makes a set of writes, whose documents and results have all values.
+    func commit(_ writes: [ProposedWrite], isTrial: Bool) async throws(APIStatus) -> SetOutcome {
+        guard !writes.isEmpty else { return .committed([]) }
+        let outcome = try await answering { () async throws(StoreError) in
+            try await store.commit(writes, isTrial: isTrial)
+        }
+        for write in writes where !isTrial { await index.take(write.id, from: store) }
+        return outcome
+    }
+
+    func shown(_ record: Record) -> Record {
         isMasked(record.id) ? SecretMask.masked(record) : record
     }
 
-    private func unmasked(_ document: Value, _ kind: Kind, stored: Value?) throws(StoreError) -> Value {
+    func unmasked(_ document: Value, _ kind: Kind, stored: Value?) throws(StoreError) -> Value {
         let id = Self.id(of: document, kind)
         guard isMasked(id) else { return document }
         switch SecretMask.unmasked(document, stored: stored) {

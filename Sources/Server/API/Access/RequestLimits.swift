@@ -38,6 +38,7 @@ final class RequestLimits: Sendable {
     private let failures: TokenBuckets
     private let current = Mutex(Current())
     private let reads: Limiter
+    private let sets: Limiter = Limiter(limit: 4)
 
     init(_ options: RequestLimitOptions) {
         self.options = options
@@ -60,7 +61,18 @@ final class RequestLimits: Sendable {
             defer { reads.release() }
             if !Task.isCancelled { return try await body() }
         }
-        throw APIStatus(.serviceUnavailable, "the client left before the answer")
+        throw .clientLeft
+    }
+
+    /// Applies a set of manifests when it is its turn, one at a time for each user, because a set needs much memory.
+    ///
+    /// - Throws: the errors of `body`; `.serviceUnavailable` if the client left while it waited.
+    func applying<Result>(
+        for user: String, _ body: () async throws(APIStatus) -> Result
+    ) async throws(APIStatus) -> Result {
+        guard await sets.wait(user) else { throw .clientLeft }
+        defer { sets.release(user) }
+        return try await body()
     }
 
     /// Counts a request of a user.

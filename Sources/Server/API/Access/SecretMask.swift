@@ -16,7 +16,7 @@ enum SecretMask {
     static let mask = Base64.encode(Array(text.utf8))
     /// The mask decoded, in the length that `kubectl describe` shows.
     private static let text: String = Secret.mask
-    static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
+    static let annotation: String = ObjectMeta.lastAppliedKey
 
     /// Masks the values of a Secret, also in the annotation in which `kubectl apply` stores its last configuration.
     static func masked(_ document: Value) -> Value {

@@ -5,7 +5,7 @@ import Model
 /// A client that changes from client-side to server-side apply would get conflicts with its own fields. These rules of
 /// Kubernetes prevent that. They apply only to the manager `kubectl`.
 enum LastApplied {
-    static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
+    static let annotation: String = ObjectMeta.lastAppliedKey
     private static let manager = "kubectl"
 
     /// Returns the fields that client-side apply set last and that have not changed since; server-side apply may take

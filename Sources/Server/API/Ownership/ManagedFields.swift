@@ -72,7 +72,8 @@ package struct ManagedFields: Sendable {
 
     /// Merges the managers with the oldest updates into one until the limit is met.
     private mutating func mergeOldUpdates() {
-        let updaters = entries.filter { $0.key.operation == .update && $0.key != .ancientChanges }
+        let permanent: [FieldManager] = [.ancientChanges, AppliedFields.manager]
+        let updaters = entries.filter { $0.key.operation == .update && !permanent.contains($0.key) }
             .sorted {
                 ($0.value.time?.secondsSinceEpoch ?? 0, $0.key) < ($1.value.time?.secondsSinceEpoch ?? 0, $1.key)
             }

@@ -50,7 +50,9 @@ package struct Ownership: Sendable {
             // Clients that do not use field ownership send no owners; other clients may change them.
             managed = known
             if (given?.array?.count ?? 0) <= Self.claimLimit, let claimed = ManagedFields(given), !claimed.isEmpty {
-                managed = claimed
+                var applied: AppliedFields = AppliedFields(claimed)
+                applied.keepNote(of: AppliedFields(known), self)
+                managed = applied.owners
             }
         }
         guard old == nil || !managed.isEmpty else { return Self.document(new, with: managed) }

@@ -14,17 +14,7 @@ extension RecordEndpoint {
                 .badRequest,
                 "PatchOptions.meta.k8s.io \"\" is invalid: fieldManager: Required value: is required for apply patch")
         }
-        let given = try RequestBody.patch(request, .apply)
-        guard given[path: "metadata", "managedFields"]?.isVacant ?? true else {
-            throw APIStatus(.badRequest, "metadata.managedFields must be nil")
-        }
-        let shape = ownership(of: target).shape
-        let applied = shape.keepingFieldNulls(of: try addressed(given, target))
-        let wanted = Self.wanted(applied, target)
-        var virtual = FieldSet()
-        if target.kind.kind == Secret.kind, let texts = applied["stringData"], !texts.isVacant {
-            virtual = shape.fields(of: ["stringData": texts])
-        }
+        let (wanted, virtual) = try configuration(try RequestBody.patch(request, .apply), target)
         for _ in 1...Self.attempts {
             let live = try await present(id, of: target)
             if let (record, warnings) = try await applyOnce(wanted, to: live, owning: virtual, target, id, parameters) {
@@ -38,11 +28,26 @@ extension RecordEndpoint {
             details: APIStatus.Details(id.kind, name: id.name))
     }
 
-    /// Applies to a record that was just read; returns nil if another client changed it at the same time.
-    func applyOnce(
-        _ wanted: Value, to live: Value?, owning virtual: FieldSet = FieldSet(), _ target: RecordTarget, _ id: RecordID,
-        _ parameters: WriteParameters
-    ) async throws(APIStatus) -> (record: Record, warnings: [APIWarning])? {
+    /// Returns the fields that a manager sets, and those that it owns although they are stored under other names.
+    func configuration(_ given: Value, _ target: RecordTarget) throws(APIStatus) -> (wanted: Value, virtual: FieldSet) {
+        guard given[path: "metadata", "managedFields"]?.isVacant ?? true else {
+            throw APIStatus(.badRequest, "metadata.managedFields must be nil")
+        }
+        let shape = ownership(of: target).shape
+        let applied = shape.keepingFieldNulls(of: try addressed(given, target))
+        let wanted = AppliedConfiguration.wanted(applied, target)
+        var virtual = FieldSet()
+        if target.kind.kind == Secret.kind, let texts = applied["stringData"], !texts.isVacant {
+            virtual = shape.fields(of: ["stringData": texts])
+        }
+        return (wanted, virtual)
+    }
+
+    /// Returns the valid record after an apply, with its owners; `allowed` are fields that it may take without force.
+    func merged(
+        _ wanted: Value, into live: Value?, owning virtual: FieldSet, allowing allowed: FieldSet = FieldSet(),
+        _ target: RecordTarget, _ id: RecordID, _ parameters: WriteParameters
+    ) async throws(APIStatus) -> CheckedDocument {
         if live == nil { try self.rules.checkCreation(of: id) }
         let rules = ownership(of: target)
         let problems = rules.shape.ambiguities(in: wanted)
@@ -58,13 +63,22 @@ extension RecordEndpoint {
         var document = checked.document
         do throws(FieldConflicts) {
             let own = LastApplied.fields(of: live, for: parameters.manager, target.kind, rules.shape)
-            document = try application.owned(document, isForced: parameters.isForced, allowing: own)
+            document = try application.owned(document, isForced: parameters.isForced, allowing: own.union(allowed))
         } catch {
             throw APIStatus(error)
         }
         document = LastApplied.noting(wanted, in: document, for: parameters.manager)
         try requireRules(in: document, replacing: live, rules, target.kind.kind)
-        document = try await confined(document, replacing: live, target)
+        return CheckedDocument(document: document, warnings: checked.warnings)
+    }
+
+    /// Applies to a record that was just read; returns nil if another client changed it at the same time.
+    func applyOnce(
+        _ wanted: Value, to live: Value?, owning virtual: FieldSet = FieldSet(), _ target: RecordTarget, _ id: RecordID,
+        _ parameters: WriteParameters
+    ) async throws(APIStatus) -> (record: Record, warnings: [APIWarning])? {
+        let checked = try await merged(wanted, into: live, owning: virtual, target, id, parameters)
+        let document = try await confined(checked.document, replacing: live, target)
         var warnings: [APIWarning] = checked.warnings.map(APIWarning.plain)
         if target.subresource != .status {
             warnings += try await admit(document, replacing: live, target.kind, parameters)
@@ -126,64 +140,6 @@ extension RecordEndpoint {
         if !uid.isVacant {
             proposed = proposed.merging(patch: ["metadata": ["uid": uid]])
         }
-    }
-
-    /// Returns the part of an applied document that this path can set: the subresource, or everything except the
-    /// status.
-    private static func wanted(_ document: Value, _ target: RecordTarget) -> Value {
-        var wanted = document
-        switch target.subresource {
-        case nil:
-            wanted["status"] = nil
-            if target.kind.kind == Secret.kind {
-                wanted = withTextsFolded(wanted)
-            }
-        case .status:
-            wanted = conditions(of: document)
-            wanted["status"] = document["status"]
-        case .scale:
-            wanted = conditions(of: document)
-            if let replicas = document[path: "spec", "replicas"] {
-                wanted["spec"] = ["size": replicas]
-            }
-        }
-        return wanted
-    }
-
-    /// Returns a document with only the conditions `resourceVersion` and `uid`.
-    private static func conditions(of document: Value) -> Value {
-        var metadata = Value.Members()
-        for field in ["resourceVersion", "uid"] {
-            metadata[field] = document[path: "metadata", field]
-        }
-        return metadata.isEmpty ? [:] : ["metadata": .object(metadata)]
-    }
-
-    /// Moves the plain texts of a Secret to its data, in stored form, so that their fields get owners there.
-    private static func withTextsFolded(_ document: Value) -> Value {
-        guard let texts = document["stringData"]?.members else { return document }
-        var folded = document
-        let stored = document["data"].flatMap { $0 == .null ? nil : $0 } ?? [:]
-        guard let data = stored.members else { return document }
-        var others = Value.Members()
-        var encoded = Value.Members()
-        for (key, text) in texts {
-            if let text = text.string {
-                encoded.append(key, .string(Base64.encode(Array(text.utf8))))
-            } else {
-                // A value that is not text stays here, so that validation reports it under its own name.
-                others.append(key, text)
-            }
-        }
-        let all = data.merging(encoded) { _, _, text in text }
-        if !all.isEmpty {
-            folded["data"] = .object(all)
-        }
-        folded["stringData"] = .none
-        if !others.isEmpty {
-            folded["stringData"] = .object(others)
-        }
-        return folded
     }
 
     /// Returns the ownership rules for the records at a path.

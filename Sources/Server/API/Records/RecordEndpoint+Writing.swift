@@ -2,6 +2,15 @@ import Model
 import Store
 import Transport
 
+/// A valid record that is not admitted yet.
+struct PreparedWrite {
+    let document: Value
+    /// The document with the owners of its fields.
+    let owned: Value
+    /// Warnings about fields that were dropped or kept.
+    let warnings: [String]
+}
+
 extension RecordEndpoint {
     /// How often a write without a resource version is tried when other clients write the same record.
     static let attempts = 8
@@ -14,12 +23,8 @@ extension RecordEndpoint {
         var attempt = 1
         while true {
             let (document, isGenerated) = GeneratedName.added(to: given)
-            let checked = try target.kind.checked(
-                document, replacing: await admission.predecessor(document, target.kind.kind), parameters.validation)
-            let ownership = ownership(of: target)
-            try requireRules(in: checked.document, replacing: nil, ownership, target.kind.kind)
-            let owned = try await confined(
-                ownership.updated(checked.document, from: nil, by: parameters.manager), replacing: nil, target)
+            let checked: PreparedWrite = try await prepared(document, target, parameters)
+            let owned = try await confined(checked.owned, replacing: nil, target)
             let warnings = try await admit(checked.document, replacing: nil, target.kind, parameters)
             do throws(StoreError) {
                 var record = try await store.create(
@@ -120,15 +125,9 @@ extension RecordEndpoint {
             }
             // A change of the status may lack the spec.
             if target.subresource == .status { proposed["spec"] = current["spec"] }
-            let checked = try target.kind.checked(proposed, replacing: current, parameters.validation)
-            // A default that the client gives itself is stored.
-            let document =
-                proposed["spec"] == current["spec"]
-                ? Self.keepingSpec(of: current, in: checked.document, target.kind) : checked.document
-            let ownership = ownership(of: target)
-            try requireRules(in: document, replacing: current, ownership, target.kind.kind)
-            let owned = try await confined(
-                ownership.updated(document, from: current, by: parameters.manager), replacing: current, target)
+            let checked: PreparedWrite = try prepared(proposed, replacing: current, target, parameters)
+            let document: Value = checked.document
+            let owned = try await confined(checked.owned, replacing: current, target)
             var warnings: [APIWarning] = checked.warnings.map(APIWarning.plain)
             if target.subresource != .status {
                 // It comes before others, because the headers have little room.
@@ -144,6 +143,35 @@ extension RecordEndpoint {
                 throw APIStatus(error)
             }
         }
+    }
+
+    /// Validates a new record, and gives it its defaults and owners.
+    func prepared(
+        _ given: Value, _ target: RecordTarget, _ parameters: WriteParameters
+    ) async throws(APIStatus) -> PreparedWrite {
+        let checked = try target.kind.checked(
+            given, replacing: await admission.predecessor(given, target.kind.kind), parameters.validation)
+        let ownership = ownership(of: target)
+        try requireRules(in: checked.document, replacing: nil, ownership, target.kind.kind)
+        return PreparedWrite(
+            document: checked.document, owned: ownership.updated(checked.document, from: nil, by: parameters.manager),
+            warnings: checked.warnings)
+    }
+
+    /// Validates the new state of a record, and gives it its defaults and owners.
+    func prepared(
+        _ proposed: Value, replacing current: Value, _ target: RecordTarget, _ parameters: WriteParameters
+    ) throws(APIStatus) -> PreparedWrite {
+        let checked = try target.kind.checked(proposed, replacing: current, parameters.validation)
+        // A default that the client gives itself is stored.
+        let document =
+            proposed["spec"] == current["spec"]
+            ? Self.keepingSpec(of: current, in: checked.document, target.kind) : checked.document
+        let ownership = ownership(of: target)
+        try requireRules(in: document, replacing: current, ownership, target.kind.kind)
+        return PreparedWrite(
+            document: document, owned: ownership.updated(document, from: current, by: parameters.manager),
+            warnings: checked.warnings)
     }
 
     /// Returns a document with the stored spec if both differ only in defaults.

@@ -86,34 +86,47 @@ struct RecordRemoval: Sendable {
     ///
     /// - Throws: the error to respond with.
     func remove(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Outcome {
-        func forbidden(_ why: String) -> APIStatus {
-            APIStatus(
-                .forbidden, "\(id.kind.qualifiedPlural) \"\(id.name)\" is forbidden: \(why)",
-                details: APIStatus.Details(id.kind, name: id.name))
-        }
-        guard id != RecordID(Namespace.kind, namespace: "", name: "default") else {
-            throw forbidden("this namespace may not be deleted")
-        }
-        try rules.checkRemoval(of: id)
+        try requireUnreserved(id)
         let record = try await answering { () async throws(StoreError) in try await store.get(id) }.document
-        // A deletion that has already started may continue.
-        if record[path: "metadata", "deletionTimestamp"] == nil {
-            if let objection = await admission.objection(record, id.kind) { throw forbidden(objection) }
-            if !options.orphansDependents, let objection = try await objection(toRemovingDependentsOf: record) {
-                throw forbidden(objection)
-            }
-        }
+        let warnings: [String] = try await admit(removing: record, id, orphansDependents: options.orphansDependents)
         var options = options
         // Only the record that admission has checked may be deleted, not another one that has its name now.
         options.uid = options.uid ?? record[path: "metadata", "uid"]?.string
         let wanted = options
-        let warnings: [String] = await admission.removalWarnings(record, id.kind)
         let outcome = try await answering { () async throws(StoreError) in try await store.delete(id, wanted) }
         guard wanted.isDryRun else { return (outcome, warnings) }
         switch outcome {
         case .pending(let last): return (.pending(last.withVersion(of: record)), warnings)
         case .removed(let last): return (.removed(last.withVersion(of: record)), warnings)
         }
+    }
+
+    /// Rejects the deletion of a record that the server needs.
+    func requireUnreserved(_ id: RecordID) throws(APIStatus) {
+        guard id != RecordID(Namespace.kind, namespace: "", name: "default") else {
+            throw Self.forbidden(id, "this namespace may not be deleted")
+        }
+        try rules.checkRemoval(of: id)
+    }
+
+    /// Checks the admission rules of a deletion, and returns warnings for the client.
+    func admit(
+        removing record: Value, _ id: RecordID, orphansDependents: Bool = false
+    ) async throws(APIStatus) -> [String] {
+        // A deletion that has already started may continue.
+        if record[path: "metadata", "deletionTimestamp"] == nil {
+            if let objection = await admission.objection(record, id.kind) { throw Self.forbidden(id, objection) }
+            if !orphansDependents, let objection = try await objection(toRemovingDependentsOf: record) {
+                throw Self.forbidden(id, objection)
+            }
+        }
+        return await admission.removalWarnings(record, id.kind)
+    }
+
+    private static func forbidden(_ id: RecordID, _ why: String) -> APIStatus {
+        APIStatus(
+            .forbidden, "\(id.kind.qualifiedPlural) \"\(id.name)\" is forbidden: \(why)",
+            details: APIStatus.Details(id.kind, name: id.name))
     }
 
     /// Returns why a cluster that would be deleted with its owner must stay; nil if there is none.

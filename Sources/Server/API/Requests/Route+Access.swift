@@ -38,6 +38,8 @@ extension Route {
         case .session where request.method == "POST": .everyone
         // The report has only what the user may list.
         case .session, .sessionCode, .report: .users
+        // Each record of the set needs its own rights.
+        case .apply: .users
         // The overview has only the clusters that the user may list.
         case .versions: .users
         // Every machine runs the programs of an archive, so only administrators add one.

@@ -16,6 +16,8 @@ enum Route {
     case session
     /// A one-time code for a browser session (`/session/code`).
     case sessionCode
+    /// A set of manifests that is applied as a whole (`/apply`).
+    case apply
     /// The status of the fleet (`/report`).
     case report
     /// Findings that concern no single record (`/findings`).
@@ -99,6 +101,7 @@ enum Route {
         case ("ui", _) where rest.count <= 1: self = .dashboard(rest.first ?? "")
         case ("session", nil): self = .session
         case ("session", "code") where rest.count == 1: self = .sessionCode
+        case ("apply", nil): self = .apply
         case ("report", nil): self = .report
         case ("trends", nil): self = .fleetTrends
         case ("findings", nil): self = .findings

@@ -25,10 +25,7 @@ struct WriteParameters {
         isDryRun = try Self.isDryRun(request.query.filter { $0.name == "dryRun" }.map(\.value))
         isForced = request.isOn("force")
         let given = request.query("fieldManager") ?? ""
-        guard given.utf8.count <= Self.managerLimit, given.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-            throw APIStatus(
-                .badRequest, "fieldManager must have at most \(Self.managerLimit) bytes, without control characters")
-        }
+        try Self.requireValid(manager: given)
         namesManager = !given.isEmpty
         manager = given.isEmpty ? Self.program(request) : given
         guard let text = request.query("fieldValidation"), !text.isEmpty else {
@@ -45,6 +42,13 @@ struct WriteParameters {
     init(manager: String, isDryRun: Bool, isForced: Bool = false) {
         (self.manager, self.isDryRun, self.isForced) = (manager, isDryRun, isForced)
         (validation, namesManager) = (.strict, true)
+    }
+
+    static func requireValid(manager given: String) throws(APIStatus) {
+        guard given.utf8.count <= Self.managerLimit, given.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
+            throw APIStatus(
+                .badRequest, "fieldManager must have at most \(Self.managerLimit) bytes, without control characters")
+        }
     }
 
     /// Returns the program's name from the user agent, such as `kubectl` from `kubectl/v1.32.5 (linux/amd64)`.

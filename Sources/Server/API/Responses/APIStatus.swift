@@ -126,6 +126,8 @@ public struct APIStatus: Error, Sendable, Equatable, CustomStringConvertible {
         self.init(reason, message)
     }
 
+    static let clientLeft: APIStatus = APIStatus(.serviceUnavailable, "the client left before the answer")
+
     /// The error for an unknown path.
     static let unknownPath = APIStatus(.notFound, "the server could not find the requested resource")
 

@@ -212,10 +212,14 @@ package struct APIHandler: Sendable {
     ) async throws(APIStatus) -> HTTPServerResponse {
         guard case .holders(let action) = Route.records(target).audience(of: request) else { throw .unknownPath }
         if target.kind.kind == Event.kind, request.method == "GET" { await eventsWritten() }
-        let records = RecordEndpoint(
+        let response: HTTPServerResponse = try await records(for: requester).respond(request, target)
+        return access.guarded(response, target, action, for: requester)
+    }
+
+    private func records(for requester: Requester) -> RecordEndpoint {
+        RecordEndpoint(
             store: access.gate(for: requester), admission: admission, rules: access.rules(for: requester), now: now,
             watches: watches, shared: shared)
-        return access.guarded(try await records.respond(request, target), target, action, for: requester)
     }
 
     private func answer(
@@ -225,6 +229,14 @@ package struct APIHandler: Sendable {
         case .records(let target):
             guard let requester else { throw .unknownPath }
             return try await answer(request, target, of: requester)
+        case .apply:
+            guard let requester else { throw .unknownPath }
+            let endpoint: ApplyEndpoint = ApplyEndpoint(
+                records: records(for: requester), rights: UserRights(access: access, requester: requester),
+                kinds: kinds, audit: audit)
+            return try await access.limits.applying(for: requester.user) { () async throws(APIStatus) in
+                try await endpoint.respond(request)
+            }
         case .snapshot(let name, let namespace):
             return try await snapshots.respond(request, name, in: namespace)
         case .state(let name, let namespace):
@@ -306,7 +318,7 @@ package struct APIHandler: Sendable {
             .session, .sessionCode, .changes, .page, .report, .restore, .manifests:
             throw .methodNotAllowed
         case .state, .traffic, .retention, .trends, .fleetTrends: throw .methodNotAllowed
-        case .archives, .versions, .protection, .nodes: throw .methodNotAllowed
+        case .archives, .versions, .protection, .nodes, .apply: throw .methodNotAllowed
         case .liveness: return .text("ok")
         case .readiness: return await readinessAnswer(isDetailed: requester != nil)
         case .metrics:

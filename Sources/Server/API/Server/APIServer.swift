@@ -116,6 +116,7 @@ public final class APIServer: Sendable {
         self.handler = handler
         var listener = options.listener
         listener.refusal = { status, reason in .refusal(APIStatus(status: status, reason)) }
+        listener.bodyLimitsByPath[ApplyRequest.path] = ApplyRequest.sizeLimit
         listener.refused = { handler.note($0) }
         server = try HTTPServer(options: listener) { request in await handler.respond(to: request) }
         isEncrypted = options.listener.tls != nil
