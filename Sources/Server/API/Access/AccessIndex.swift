@@ -19,24 +19,35 @@ final class AccessIndex: Sendable {
         var roles: [String: Entry<Role>] = [:]
         var bindings: [String: Entry<RoleBinding>] = [:]
         var tokens: [String: Entry<AccessToken>] = [:]
-        var names: [[UInt8]: String] = [:]
-        var policy = AccessPolicy()
+        var names: [[UInt8]: String]?
+        var policy: AccessPolicy?
         var version = 0
 
-        /// Rebuilds the data that depends on the records of a kind.
-        mutating func derive(_ kind: Kind) {
+        /// Notes a change; what depends on it is rebuilt when it is read, so that a large commit costs that once.
+        mutating func noteChange(of kind: Kind) {
             version += 1
-            if kind == AccessToken.kind {
-                names = [:]
-                // Old versions could store two tokens with the same digest; the older token is then used.
-                for token in tokens.values.compactMap(\.object).sorted(by: Self.isOlder) {
-                    guard let digest = Hex.decode(token.spec.digest), names[digest] == nil else { continue }
-                    names[digest] = token.metadata.name
-                }
-            } else {
-                policy = AccessPolicy(
-                    roles: roles.values.compactMap(\.object), bindings: bindings.values.compactMap(\.object))
+            if kind == AccessToken.kind { names = nil } else { policy = nil }
+        }
+
+        /// The names of the tokens by their digests.
+        mutating func currentNames() -> [[UInt8]: String] {
+            if let names { return names }
+            var found: [[UInt8]: String] = [:]
+            // Old versions could store two tokens with the same digest; the older token is then used.
+            for token in tokens.values.compactMap(\.object).sorted(by: Self.isOlder) {
+                guard let digest = Hex.decode(token.spec.digest), found[digest] == nil else { continue }
+                found[digest] = token.metadata.name
             }
+            names = found
+            return found
+        }
+
+        mutating func currentPolicy() -> AccessPolicy {
+            if let policy { return policy }
+            let made: AccessPolicy = AccessPolicy(
+                roles: roles.values.compactMap(\.object), bindings: bindings.values.compactMap(\.object))
+            policy = made
+            return made
         }
 
         private static func isOlder(_ left: AccessToken, _ right: AccessToken) -> Bool {
@@ -53,7 +64,7 @@ final class AccessIndex: Sendable {
     /// Creates an index with the policy that applies until it has read records.
     init(_ policy: AccessPolicy = AccessPolicy()) { state = Mutex(State(policy: policy)) }
 
-    var policy: AccessPolicy { state.withLock(\.policy) }
+    var policy: AccessPolicy { state.withLock { $0.currentPolicy() } }
 
     /// A number that changes with every change of a record.
     var version: Int { state.withLock(\.version) }
@@ -64,7 +75,7 @@ final class AccessIndex: Sendable {
     /// The final comparison takes constant time anyway.
     func token(digest: [UInt8]) -> AccessToken? {
         state.withLock { state in
-            guard let name = state.names[digest], let token = state.tokens[name]?.object,
+            guard let name = state.currentNames()[digest], let token = state.tokens[name]?.object,
                 let known = Hex.decode(token.spec.digest), ConstantTime.areEqual(known, digest)
             else { return nil }
             return token
@@ -80,7 +91,7 @@ final class AccessIndex: Sendable {
                 for record in list.records {
                     Self.put(record, into: &state)
                 }
-                state.derive(kind)
+                state.noteChange(of: kind)
             }
         }
         state.withLock { $0.isLoaded = true }
@@ -148,7 +159,7 @@ final class AccessIndex: Sendable {
             default: Self.clear(&state.tokens, except: written, listed: names)
             }
             for record in records { Self.put(record, into: &state) }
-            state.derive(kind)
+            state.noteChange(of: kind)
         }
     }
 
@@ -163,7 +174,7 @@ final class AccessIndex: Sendable {
 
     private func apply(_ record: Record) {
         state.withLock { state in
-            if Self.put(record, into: &state) { state.derive(record.id.kind) }
+            if Self.put(record, into: &state) { state.noteChange(of: record.id.kind) }
         }
     }
 
@@ -175,7 +186,7 @@ final class AccessIndex: Sendable {
                 case RoleBinding.kind: Self.put(nil, id.name, revision, into: &state.bindings)
                 default: Self.put(nil, id.name, revision, into: &state.tokens)
                 }
-            if isNew { state.derive(id.kind) }
+            if isNew { state.noteChange(of: id.kind) }
         }
     }
 
