@@ -30,9 +30,11 @@ extension DecisionStage: ModelledStage {
             if case .succeeded(let result) = check { upgrade.check = result.check }
             upgrade.backups = controller.store.backups(of: cluster)
         }
-        return DecisionFacts(
+        var facts = DecisionFacts(
             installed: World.installed, upgrade: upgrade, oldClients: controller.oldClients.verdict(on: cluster),
             placement: controller.members.placement(for: cluster))
+        facts.rollouts = controller.store.rollouts.all
+        return facts
     }
 }
 

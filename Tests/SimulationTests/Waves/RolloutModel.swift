@@ -24,6 +24,10 @@ final class RolloutModel: RolloutFleet {
         self.controller = controller
         controller.onKill { [unowned self] in reads = [:] }
         loop.lateness = .seconds(10)
+        controller.store.clusters.watch { [unowned self] old, new in
+            guard old?.metadata.generation != new?.metadata.generation else { return }
+            for rollout in store.rollouts.all where rollout.spec.isStanding { loop.wake(rollout.metadata.name) }
+        }
     }
 
     private var store: RecordStore { controller.store }
@@ -68,7 +72,10 @@ final class RolloutModel: RolloutFleet {
 
     private func facts(for rollout: EtcdRollout) -> WaveFacts {
         var facts = WaveFacts()
-        for subject in (fleet ?? self).subjects { facts.subjects[subject.cluster.displayName] = subject }
+        for subject in (fleet ?? self).subjects
+        where !rollout.spec.isStanding || [rollout].pacer(of: subject.cluster) != nil {
+            facts.subjects[subject.cluster.displayName] = subject
+        }
         facts.yield(rollout, to: store.rollouts.all)
         return facts
     }

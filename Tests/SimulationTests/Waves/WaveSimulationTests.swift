@@ -34,6 +34,11 @@ import Testing
         await Simulation<RolloutScenario>.check(lives: 3, long: 300)
     }
 
+    @Test("A standing rollout lets no member jump ahead of its wave, also not one that is repaired")
+    func manifests() async {
+        await Simulation<StandingScenario>.check(lives: 3, long: 300)
+    }
+
     @Test("With 1,000 clusters on 100 hosts, a release that harms one in ten stops in the first wave that meets one")
     func largeFleet() async {
         await Simulation<LargeFleet>.check(lives: 1, long: 10)
