@@ -386,7 +386,7 @@ package struct WaveStep: TimedStage {
         if let stop = status.stop, isStopped, !clusters.contains(where: { $0.state == .pending }),
             !clusters.contains(where: { $0.name == stop.cluster && [.changing, .changed, .failed].contains($0.state) })
         {
-            status.stop?.acceptedTime = now.wholeSeconds
+            result.record.status.stop?.acceptedTime = now.wholeSeconds
         }
         guard let first = clusters.first(where: { $0.state == .reverting }) else { return false }
         guard !spec.paused else {
