@@ -127,7 +127,13 @@ struct FleetRolloutStartCommand: Command {
         guard manifests.count == 1, let document = manifests.first?.normalised,
             document["kind"]?.string == EtcdRollout.kind.name
         else { throw CommandFailure("\(file ?? "-") must contain one EtcdRollout and nothing else") }
-        return try EtcdRollout(document: document)
+        let rollout: EtcdRollout = try EtcdRollout(document: document)
+        guard !rollout.spec.isStanding else {
+            throw CommandFailure(
+                "\(file ?? "-") has no spec.change, so nothing can start; to give its waves to the changes of "
+                    + "manifests, run \(connection.command("apply -f \(file ?? "-")"))")
+        }
+        return rollout
     }
 
     /// Refuses a rollout that could change no cluster.

@@ -63,6 +63,11 @@ package struct WaveSelection {
         status.update { entry in
             guard entry.state == .pending, let subject = facts.subject(of: entry) else { return }
             if case .accepted(let warnings)? = facts.trials[entry.name] { entry.warnings = warnings }
+            if subject.cluster.metadata.isApplied {
+                entry.warnings.append(
+                    "apply manages the record, and its next run conflicts with the change; write "
+                        + "\(rollout.spec.change.specPatch.json) into spec in the manifest too")
+            }
             if entry.reason.isEmpty { entry.note(judge.obstacle(to: subject, takenBy: facts.taken[entry.name])) }
         }
         return status
@@ -83,6 +88,18 @@ package struct WaveSelection {
         return WaveReason("Newer", "it has the newer etcd \(own); to downgrade it, start a rollout that \(way)")
     }
 
+    /// Whether the manifests of a cluster and of the rollout were applied together, as on an empty controller.
+    ///
+    /// The rollout may have ended long ago, so the manifest of the cluster is the later word.
+    private func isCreatedWithRollout(_ cluster: EtcdCluster) -> Bool {
+        guard rollout.metadata.isApplied, cluster.metadata.isApplied else { return false }
+        if cluster.spec.provider == .local, cluster.status.clusterID.isEmpty { return true }
+        guard let own = rollout.metadata.creationTimestamp, let other = cluster.metadata.creationTimestamp else {
+            return false
+        }
+        return other >= own
+    }
+
     private func entry(of cluster: EtcdCluster, oldest: EtcdVersion?, formerValues: inout [Value]) -> WaveCluster {
         var entry = WaveCluster()
         (entry.name, entry.uid) = (cluster.displayName, String(cluster.metadata.uid.prefix(8)))
@@ -95,6 +112,8 @@ package struct WaveSelection {
             entry.end(as: .skipped, newer)
         } else if change.isNeedless(for: cluster.spec) {
             entry.end(as: .unchanged, nil)
+        } else if isCreatedWithRollout(cluster) {
+            entry.end(as: .skipped, WaveReason("CreatedFromManifest", "it is new, and has the spec of its manifest"))
         } else if case .forbidden(let message)? = answer {
             entry.end(as: .skipped, WaveReason("Forbidden", message))
         } else if let rest = WaveReason(restOf: cluster) {
