@@ -122,6 +122,9 @@ struct FleetRolloutTests {
             #expect(file.status == 1 && file.errors.contains("spec.args.log-outputs"), "\(file)")
             let blind = try await run(as: "rita", "rollout", "start", "x", "--patch", "repair: Manual")
             #expect(blind.status == 1 && blind.errors.contains("no cluster that you may read"), "\(blind)")
+            try writeTextFile(fixture.file("standing.yaml"), Self.rollout("standing", "  paused: true"))
+            let holding = try await run(as: "rita", "apply", "-f", fixture.file("standing.yaml"))
+            #expect(holding.status == 1 && holding.errors.contains("the right to patch them"), "\(holding)")
 
             // The dry run of admission finds no fault in this flag, but etcd does not start with it.
             let spec = "  change: {patch: {args: {election-timeout: \"1\"}}}\n  waves: [{approval: true}]"
