@@ -1,9 +1,12 @@
-import System
+import Manifests
 import Model
+import System
 
 /// `lodestone wait`: waits for a state of records or of the controller.
 struct WaitCommand: Command {
     var targets: [String] = []
+    var files: [String] = []
+    var isRecursive: Bool = false
     var goal = WaitGoal.condition("Ready", "True")
     var timeout = Duration.seconds(60)
     var connection = ConnectionOptions()
@@ -16,12 +19,21 @@ struct WaitCommand: Command {
 
         A condition must belong to the current generation of the spec. The command prints the current state of the
         records to standard error.
+
+        With -f and without --for, the command waits until every record of the manifests is in the state that its spec
+        asks for. That is the condition Ready; a kind without it only has to exist. It is also a cluster that is
+        hibernated, paused or retired, or waits for its migration, a migration or rollout that is paused or waits for an
+        approval, and a suspended record. A record that is missing or has failed for good ends the wait at once.
         """
     static let operands: [Operand<WaitCommand>] = [
         Operand("KIND/NAME", \.targets, completing: .targets, "Records to wait for; a name alone is a cluster")
     ]
     static let options: [CommandOption<WaitCommand>] =
         [
+            CommandOption(
+                "filename", short: "f", \.files, placeholder: "FILE",
+                "File or directory with the manifests of the records, or - for standard input"),
+            CommandOption("recursive", short: "R", \.isRecursive, "Read subdirectories too"),
             CommandOption("for", \.goal, "State to wait for"),
             CommandOption("timeout", \.timeout, "Maximum time to wait"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
@@ -29,11 +41,13 @@ struct WaitCommand: Command {
         CommandExample("lodestone wait --for ready", "Wait until the controller is ready."),
         CommandExample("lodestone wait ec/orders --timeout 2m", "Wait until a cluster is Ready."),
         CommandExample("lodestone wait eb/first --for phase=Succeeded", "Wait until a backup is finished."),
+        CommandExample("lodestone wait -f fleet/ -R --timeout 10m", "Wait for all records of a directory."),
     ]
     static let exitCodes = [ExitCode.unreachable, .timedOut]
 
     func complaint() -> String? {
-        switch (goal, targets.isEmpty) {
+        if !files.isEmpty, !targets.isEmpty { return "give either names or -f, not both" }
+        return switch (goal, targets.isEmpty && files.isEmpty) {
         case (.ready, false): "\"--for ready\" waits for the controller; for records use --for condition=Ready"
         case (.ready, true), (_, false): nil
         case (_, true): "name the records to wait for, such as ec/orders"
@@ -42,6 +56,7 @@ struct WaitCommand: Command {
 
     func run(in session: Session) async throws -> ExitCode {
         if goal == .ready { return try await waitForController(session) }
+        if !files.isEmpty { return try await waitForManifests(session) }
         // A single cluster need not exist yet.
         let words: [String] =
             targets.count == 1 && RecordTargets.isName(targets[0]) ? RecordTargets.clusters(targets) : targets
@@ -56,6 +71,19 @@ struct WaitCommand: Command {
             let left = max(.zero, deadline - .now)
             try await wait(for: query, connection.client, within: left, session)
         }
+        return .success
+    }
+
+    private func waitForManifests(_ session: Session) async throws -> ExitCode {
+        let sources: [ManifestSource] = try ManifestFiles.read(files, recursive: isRecursive, in: session)
+        let connection: Connection = try await connection.connect(in: session)
+        let manifests: [Manifest] = try ManifestReader.read(sources, namespace: connection.namespace)
+        guard !manifests.isEmpty else {
+            throw CommandFailure("nothing to wait for: \(files.joined(separator: ", ")) contains no record")
+        }
+        var wait: FolderWait = try FolderWait(
+            manifests, for: session.givenOptions.contains("for") ? goal : nil, connection, session)
+        try await wait.run(for: timeout)
         return .success
     }
 
