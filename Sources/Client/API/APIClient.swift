@@ -30,8 +30,6 @@ struct APIClient: Sendable {
     var showOutline: (@Sendable (String) throws -> Void)?
     /// Takes the records that this client writes; nil if the command does not print them.
     var result: CommandResult?
-    /// The records that a dry run takes as written.
-    var preceding: [Value] = []
     /// The largest answer in bytes; nil for the usual limit.
     var answerLimit: Int?
 
@@ -126,14 +124,14 @@ struct APIClient: Sendable {
     // MARK: Writing
 
     func create(_ document: Value, _ query: RecordQuery, dryRun: Bool = false) async throws -> Value {
-        try await write("POST", query.collectionPath, writing(dryRun), body: document)
+        try await json("POST", query.collectionPath, writing(dryRun), body: document)
     }
 
     /// Replaces a record.
     ///
     /// The server rejects the request if the record has changed since `document` was read.
     func replace(_ document: Value, _ query: RecordQuery, dryRun: Bool = false) async throws -> Value {
-        try await write("PUT", query.path, writing(dryRun), body: document)
+        try await json("PUT", query.path, writing(dryRun), body: document)
     }
 
     /// Changes some fields of a record with a merge patch (RFC 7396).
@@ -150,15 +148,6 @@ struct APIClient: Sendable {
     func patch(operations: [Value], _ query: RecordQuery, dryRun: Bool = false) async throws -> Value {
         try await json(
             "PATCH", query.path, writing(dryRun), body: .array(operations), type: "application/json-patch+json")
-    }
-
-    /// Sends a server-side apply: the server merges the document and records `manager` as the owner of its fields.
-    func apply(
-        _ document: Value, _ query: RecordQuery, as manager: String, force: Bool, dryRun: Bool
-    ) async throws -> Value {
-        try await write(
-            "PATCH", query.path, writing(dryRun, as: manager) + [("force", String(force))], body: document,
-            type: "application/apply-patch+yaml")
     }
 
     /// Requests the deletion of a record.
@@ -188,17 +177,6 @@ struct APIClient: Sendable {
         return Int((try? Value(json: answer))?["received"]?.integer ?? Int64(offset + bytes.count))
     }
 
-    /// Sends a whole record, with the records that precede a dry run.
-    private func write(
-        _ method: String, _ path: String, _ parameters: [(String, String)], body: Value,
-        type: String = "application/json"
-    ) async throws -> Value {
-        guard !preceding.isEmpty else { return try await json(method, path, parameters, body: body, type: type) }
-        var whole = body
-        whole["precededBy"] = .array(preceding)
-        return try await json(method, path, parameters + [("precededBy", "true")], body: whole, type: type)
-    }
-
     private func writing(_ dryRun: Bool, as manager: String = "lodestone") -> [(String, String)] {
         [("fieldManager", manager), ("fieldValidation", "Strict")] + (dryRun ? [("dryRun", "All")] : [])
     }
@@ -218,6 +196,11 @@ struct APIClient: Sendable {
             return nil
         }
         return (String(text[name.upperBound...]), document["gitCommit"]?.string ?? "")
+    }
+
+    /// Checks that the controller answers, and is not too old for this command.
+    func requireSupportedController() async throws {
+        _ = try await send("GET", "/version", [], accept: .records, body: nil)
     }
 
     /// Reads a response that is not JSON, such as a profile.

@@ -1,4 +1,3 @@
-import Manifests
 import Model
 
 /// The reason why the server rejected a request: the `Status` object of the Kubernetes API.
@@ -68,30 +67,5 @@ extension FieldPath {
             }
         }
         self.init(steps)
-    }
-}
-
-extension Manifest {
-    /// The problems that the server reported for this manifest, each with the line of its field.
-    func problems(_ status: APIRejection) -> [ManifestProblem] {
-        guard !status.causes.isEmpty else { return [problem(at: FieldPath(), status.message)] }
-        return status.causes.map { cause in
-            // The manifest of another operator has no such field.
-            let first: String =
-                isConverted && ClearStorage.lacksKey(cause)
-                ? "; first run \"lodestone convert\", and edit its result" : ""
-            return problem(at: FieldPath(parsing: cause.field), cause.message + first)
-        }
-    }
-}
-
-extension APIRejection {
-    /// The managers that own the fields of a rejected apply; empty if the request was rejected for another reason.
-    var conflictingOwners: Set<String> {
-        let lead = "conflict with \""
-        let owners = causes.map { cause in
-            cause.message.hasPrefix(lead) ? String(cause.message.dropFirst(lead.count).prefix { $0 != "\"" }) : nil
-        }
-        return code == 409 && !owners.contains(nil) ? Set(owners.compactMap(\.self)) : []
     }
 }

@@ -206,12 +206,13 @@ public struct Program: Sendable {
 
     /// Prints an error to standard error and returns its exit code.
     ///
-    /// Each problem of a manifest has a line, up to `errorLines`.
+    /// Each problem of a manifest has a line, up to `errorLines`; `FolderMistakes` has a limit of its own.
     private func report(_ error: any Error, in session: Session) async -> ExitCode {
         let code: ExitCode
         switch error {
         case is UsageError: code = .usage
         case is CancellationError: code = .interrupted
+        case let mistakes as FolderMistakes: code = mistakes.code
         default: code = ExitCode(of: error) ?? (Task.isCancelled ? .interrupted : .failure)
         }
         do {
@@ -220,7 +221,7 @@ public struct Program: Sendable {
             } else {
                 let label = session.console.errorsAreTerminal ? session.console.paint(.red, "error:") : "error:"
                 let message = session.program.adapted((error as? UsageError)?.message ?? "\(error)")
-                for line in ErrorLimit.lines(of: message, atMost: Self.errorLines) {
+                for line in ErrorLimit.lines(of: message, atMost: error is FolderMistakes ? .max : Self.errorLines) {
                     try session.console.note("\(label) \(line)")
                 }
                 if let usage = error as? UsageError { try session.console.note(usage.advice(session.program)) }

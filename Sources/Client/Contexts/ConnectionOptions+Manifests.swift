@@ -9,22 +9,30 @@ extension ConnectionOptions {
     ///   - sources: The files.
     ///   - namespace: The namespace of records without one.
     ///   - session: The session, which warns of records of another namespace than that of `-n`.
-    ///   - pools: The pools for new clusters of Kstone's operator.
     ///   - isDeletion: Whether such a record is an error, because a deletion there was perhaps not meant.
     /// - Returns: The records.
     /// - Throws: `ManifestError` with all problems.
     func manifests(
-        in sources: [ManifestSource], namespace: String, _ session: Session, pools: PoolChoice = PoolChoice(),
-        isDeletion: Bool = false
+        in sources: [ManifestSource], namespace: String, _ session: Session, isDeletion: Bool = false
     ) throws -> [Manifest] {
-        let (manifests, warnings) = try ManifestReader.convert(sources, namespace: namespace, pools: pools)
-        for warning in warnings where !isDeletion { try session.warnOnce("\(warning)") }
-        guard session.givenOptions.contains("namespace") else { return manifests }
-        let remedy = isDeletion ? "remove one of them" : "the manifest decides"
-        let problems = Self.strangers(to: namespace, in: manifests, remedy: remedy)
-        guard problems.isEmpty || !isDeletion else { throw ManifestError(problems) }
-        for problem in problems { try session.warnOnce("\(problem)") }
-        return manifests
+        let set: ManifestSet = ManifestReader.survey(sources, namespace: namespace)
+        guard set.problems.isEmpty else { throw ManifestError(set.problems) }
+        if !isDeletion {
+            try warn(of: set, namespace: namespace, session)
+        } else if session.givenOptions.contains("namespace") {
+            let problems: [ManifestProblem] = Self.strangers(to: namespace, in: set.manifests)
+            guard problems.isEmpty else { throw ManifestError(problems) }
+        }
+        return set.manifests
+    }
+
+    /// Warns of what a conversion has left out, and of records of another namespace than that of `-n`.
+    func warn(of set: ManifestSet, namespace: String, _ session: Session) throws {
+        for warning in set.warnings { try session.warnOnce("\(warning)") }
+        guard session.givenOptions.contains("namespace") else { return }
+        for problem in Self.strangers(to: namespace, in: set.manifests, remedy: "the manifest decides") {
+            try session.warnOnce("\(problem)")
+        }
     }
 
     /// Returns a problem for each record of another namespace.

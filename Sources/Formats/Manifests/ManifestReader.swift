@@ -27,6 +27,9 @@ public struct ManifestReader {
     private var warnings: [ManifestProblem] = []
     private var manifests: [Manifest] = []
     private var problems: [ManifestProblem] = []
+    private var invalid: [Value] = []
+    /// How many problems belong to records that are among `manifests` or `invalid`.
+    private var attributed: Int = 0
     private var seen: [String: ManifestProblem] = [:]
 
     private init(namespace: String) {
@@ -58,6 +61,15 @@ public struct ManifestReader {
     public static func convert(
         _ sources: [ManifestSource], namespace: String, etcdVersion: String? = nil, pools: PoolChoice = PoolChoice()
     ) throws(ManifestError) -> (manifests: [Manifest], warnings: [ManifestProblem]) {
+        let set: ManifestSet = survey(sources, namespace: namespace, etcdVersion: etcdVersion, pools: pools)
+        guard set.problems.isEmpty else { throw ManifestError(set.problems) }
+        return (set.manifests, set.warnings)
+    }
+
+    /// Reads like ``convert(_:namespace:etcdVersion:pools:)``, and returns the valid records beside the problems.
+    package static func survey(
+        _ sources: [ManifestSource], namespace: String, etcdVersion: String? = nil, pools: PoolChoice = PoolChoice()
+    ) -> ManifestSet {
         var reader = ManifestReader(namespace: namespace)
         for source in sources { reader.parse(source) }
         let documents: [Value] = reader.entries.compactMap { entry in
@@ -71,8 +83,9 @@ public struct ManifestReader {
             case .record(let root, let file): reader.convert(root, in: file, conversion)
             }
         }
-        guard reader.problems.isEmpty else { throw ManifestError(reader.problems) }
-        return (reader.manifests, reader.warnings)
+        return ManifestSet(
+            manifests: reader.manifests, invalid: reader.invalid, problems: reader.problems, warnings: reader.warnings,
+            isWhole: reader.attributed == reader.problems.count)
     }
 
     private mutating func parse(_ source: ManifestSource) {
@@ -169,6 +182,9 @@ public struct ManifestReader {
                 ManifestProblem(
                     file: file, line: root.line(of: $0.path), record: record, path: $0.path, message: $0.message)
             }
+            guard document[path: "metadata", "name"]?.string?.isEmpty == false else { return }
+            invalid.append(document)
+            attributed += error.problems.count
             return
         }
         let manifest = Manifest(kind: kind, document: document, normalised: normalised, file: file, source: root)
@@ -180,9 +196,10 @@ public struct ManifestReader {
                     manifest.problem(
                         at: "metadata.name",
                         "is a duplicate of the record in \(first.file):\(first.line); remove one of them"))
-            } else {
-                seen[identity] = place
+                attributed += 1
+                return
             }
+            seen[identity] = place
         }
         manifests.append(manifest)
     }

@@ -210,6 +210,31 @@ struct LineDifferenceTests {
         #expect(LineDifference.unified(["a"], []).map(\.text) == ["@@ -1,1 +0,0 @@", "-a"])
     }
 
+    @Test("A long text shows only its changed lines, and each block has the right place", arguments: [1, 7, 900])
+    func longText(step: Int) {
+        let old = (0..<6000).map { $0 % 10 == 9 ? "  role: reader" : "line \($0)" }
+        var new = old.enumerated().map { $0.offset % step == 0 ? "other \($0.offset)" : $0.element }
+        new.insert(new.remove(at: 11), at: 5000)
+        var (built, read, removed): ([String], Int, Int) = ([], 0, 0)
+        for line in LineDifference.unified(old, new) {
+            switch line {
+            case .place(let text):
+                let numbers = text.split { !$0.isNumber }.compactMap { Int($0) }
+                built += old[read..<numbers[0] - 1]
+                read = numbers[0] - 1
+                #expect(built.count == numbers[2] - 1)
+            case .same(let text):
+                built.append(text)
+                read += 1
+            case .removed:
+                read += 1
+                removed += 1
+            case .added(let text): built.append(text)
+            }
+        }
+        #expect(built + old[read...] == new && removed <= 6000 / step + 3)
+    }
+
     @Test("A merge patch turns any document into any other")
     func mergePatch() throws {
         let documents: [Value] = [

@@ -39,7 +39,8 @@ struct ServerSideApplyTests {
             let less = Self.manifest.replacing("  paused: true\n", with: "").replacing(
                 "  labels: {team: red}\n", with: "")
             let dry = line + " --dry-run"
-            #expect(try await fixture.run(dry, input: less) == "etcdcluster/orders configured (dry run)\n")
+            #expect(try await fixture.run(dry, input: less).hasSuffix("\netcdcluster/orders configured (dry run)\n"))
+            #expect(try await fixture.run("diff --server-side -f -", input: less, .failure).contains("-    team: red\n"))
             #expect(try await fixture.run(dry, input: Self.manifest) == "etcdcluster/orders unchanged (dry run)\n")
             #expect(try await record(fixture)[path: "spec", "paused"] == true)
             #expect(try await fixture.run(line, input: less) == "etcdcluster/orders configured\n")
@@ -72,33 +73,12 @@ struct ServerSideApplyTests {
         let fixture = try await ControllerFixture()
         try await fixture.serving { _ in
             _ = try await fixture.run("apply -f -", input: Self.manifest)
-            #expect(managers(try await record(fixture)) == ["lodestone/Update"])
+            #expect(managers(try await record(fixture)) == ["\(ObjectMeta.applyManager)/Update"])
             let less = Self.manifest.replacing("  paused: true\n", with: "  deletionPolicy: Delete\n")
             #expect(try await fixture.run("apply --server-side -f -", input: less) == "etcdcluster/orders configured\n")
             let now = try await record(fixture)
             #expect(managers(now) == ["lodestone/Apply"])
             #expect(now[path: "spec", "paused"] != true && now[path: "spec", "deletionPolicy"] == "Delete")
-        }
-    }
-
-    @Test("A new status does not disturb the takeover, but another owner does")
-    func changedMeanwhile() async throws {
-        let fixture = try await ControllerFixture()
-        try await fixture.serving { _ in
-            _ = try await fixture.run("apply -f -", input: Self.manifest)
-            let read = try await record(fixture)
-            let operations = try #require(ServerSideApplication.adoption(of: read, by: "lodestone"))
-            var cluster = try await fixture.store.get(EtcdCluster.self, named: "orders", in: "default")
-            cluster.status.revision = 7
-            try await fixture.store.updateStatus(cluster)
-            let session = fixture.session().session()
-            var options = ConnectionOptions()
-            options.kubeconfig = fixture.kubeconfig
-            let client = try await options.connect(in: session).client
-            let query = RecordQuery(EtcdCluster.kind, namespace: "default", name: "orders")
-            #expect(managers(try await client.patch(operations: operations, query)) == ["lodestone/Apply"])
-            let refusal = await #expect(throws: APIError.self) { try await client.patch(operations: operations, query) }
-            #expect(refusal?.isFailedTest == true)
         }
     }
 

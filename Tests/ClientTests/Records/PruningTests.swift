@@ -65,7 +65,7 @@ struct PruningTests {
         }
     }
 
-    @Test("Protected records are kept and reported, and all others are deleted")
+    @Test("A protected record is a mistake, so nothing is deleted")
     func protected() async throws {
         let fixture = try await ControllerFixture { options in
             options.admission.objection = { record, _ in
@@ -78,12 +78,12 @@ struct PruningTests {
             for suffix in [" --dry-run", ""] {
                 let session = fixture.session()
                 let code = await session.run("apply -f - --prune -l app=shop" + suffix, input: Self.cluster("a"))
-                #expect(code == .failure && session.output.contains("etcdcluster/c pruned"))
+                #expect(code == .failure && session.output.isEmpty)
                 #expect(
-                    session.errors.contains("etcdcluster/b was not pruned")
+                    session.errors.contains("EtcdCluster \"b\" in namespace default: ")
                         && session.errors.contains("it is protected"))
             }
-            #expect(try await fixture.store.list(EtcdCluster.self).map(\.metadata.name) == ["a", "b"])
+            #expect(try await fixture.store.list(EtcdCluster.self).map(\.metadata.name) == ["a", "b", "c"])
         }
     }
 
@@ -114,7 +114,7 @@ struct PruningTests {
         "Options that cannot be used together are refused before anything is done",
         arguments: [
             "--prune", "-l app=shop", "--prune -l app", "--prune -l app!=shop", "--prune -l =x", "--prune -l app=",
-            "--prune -l app=shop,", "--prune -l app=shop --dry-run=client",
+            "--prune -l app=shop,", "--prune -l a=b,a=c", "--prune -l app=shop --dry-run=client",
         ])
     func usage(options: String) async throws {
         #expect(await TestSession().run("apply -f - \(options)", input: Self.cluster("a")) == .usage)
@@ -122,7 +122,8 @@ struct PruningTests {
 
     @Test("A selector is a list of labels with values")
     func selectors() {
-        let pruning = Pruning(selector: "app=shop,tier==data", manager: "m")
-        #expect(pruning?.labels.map { "\($0.key):\($0.value)" } == ["app:shop", "tier:data"])
+        var options = ApplyOptions()
+        options.selector = "app=shop,tier==data"
+        #expect(options.labels == ["app": "shop", "tier": "data"])
     }
 }

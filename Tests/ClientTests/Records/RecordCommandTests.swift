@@ -19,7 +19,7 @@ struct RecordCommandTests {
                 + "---\napiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData: {a: b}\n"
             #expect(
                 try await controller.run("apply -f - --dry-run", input: text)
-                    == "secret/s created (dry run)\netcdcluster/orders created (dry run)\n")
+                    .hasSuffix("\nsecret/s created (dry run)\netcdcluster/orders created (dry run)\n"))
             #expect(
                 try await controller.run("apply -f -", input: text) == "secret/s created\netcdcluster/orders created\n")
             #expect(
@@ -28,7 +28,7 @@ struct RecordCommandTests {
             let changed = Sample.cluster("orders", spec: "version: 3.4.23\n  paused: true")
             #expect(
                 try await controller.run("apply -f - --dry-run", input: changed)
-                    == "etcdcluster/orders configured (dry run)\n")
+                    .hasSuffix("\netcdcluster/orders configured (dry run)\n"))
             #expect(
                 try await controller.store.get(EtcdCluster.self, named: "orders", in: "default").spec.paused == false)
             #expect(try await controller.run("apply -f -", input: changed) == "etcdcluster/orders configured\n")
@@ -45,7 +45,7 @@ struct RecordCommandTests {
         }
     }
 
-    @Test("A refused record is reported with its line, and the other records are applied")
+    @Test("A refused record is reported with its line, and no record is applied")
     func refused() async throws {
         let controller = try await ControllerFixture {
             $0.admission = Admission { new, _, kind in
@@ -57,11 +57,12 @@ struct RecordCommandTests {
             let text = Sample.cluster("a", spec: "version: 3.4.23\n  size: 5") + "---\n" + Sample.cluster("b")
             let session = controller.session()
             #expect(await session.run("apply -f -", input: text) == .failure)
-            #expect(session.output == "etcdcluster/b created\n")
-            #expect(session.errors == "error: stdin:7: EtcdCluster \"a\": spec.size: cannot be 5 today\n")
+            let end = "error: nothing was changed, because of 1 mistake\n"
+            #expect(try await controller.store.list(EtcdCluster.self).isEmpty && session.output.isEmpty)
+            #expect(session.errors == "error: stdin:7: EtcdCluster \"a\": spec.size: cannot be 5 today\n" + end)
             let elsewhere = controller.session()
             #expect(await elsewhere.run("apply -n nowhere -f -", input: Sample.cluster("c")) == .failure)
-            #expect(elsewhere.errors == "error: stdin:1: EtcdCluster \"c\": namespaces \"nowhere\" not found\n")
+            #expect(elsewhere.errors == "error: stdin:1: EtcdCluster \"c\": namespaces \"nowhere\" not found\n" + end)
         }
     }
 

@@ -1,7 +1,6 @@
 import Model
 import TestSupport
 import Testing
-import Transport
 
 /// A dry run of a file says what the real run does, although its records depend on each other.
 @Suite(.timeLimit(.minutes(5)))
@@ -50,46 +49,19 @@ struct DryRunTests {
             for (text, options, error) in files {
                 let path = fixture.file("all.yaml")
                 try writeTextFile(path, text)
-                let difference = try await fixture.call(["diff", "-f", path])
+                let difference = try await fixture.call(["diff", "-f", path] + options)
                 let dry = try await fixture.call(["apply", "-f", path, "--dry-run"] + options)
                 let real = try await fixture.call(["apply", "-f", path] + options)
                 #expect(
                     real.status == (error == nil ? 0 : 1) && error.map { real.errors.contains($0) } ?? true, "\(real)")
                 // A record that a dry run had written would not be created now.
                 #expect(real.output.split(separator: "\n").allSatisfy { $0.hasSuffix(" created") }, "\(real)")
-                #expect(dry.output.replacing(" (dry run)", with: "") == real.output, "\(dry)")
-                #expect(dry.status == real.status && dry.errors == real.errors, "\(dry)")
+                let outcomes = dry.output.split(separator: "\n").filter { $0.hasSuffix(" (dry run)") }
+                #expect(outcomes.map { "\($0.dropLast(10))\n" }.joined() == real.output, "\(dry)")
+                #expect(dry.status == real.status && dry.output == difference.output, "\(dry)")
+                #expect(error == nil || real.output.isEmpty && dry.errors == real.errors, "\(dry)")
                 #expect(difference.status == (error == nil ? 1 : 2), "\(difference)")
             }
-        }
-    }
-
-    @Test("Only a dry run takes preceding records, and only those of its namespace")
-    func limits() async throws {
-        let engine = HTTPEngine()
-        defer { engine.shutdown() }
-        try await ControllerFixture.run { fixture, _ in
-            let client = try fixture.client(engine)
-            func status(_ query: String, namespace: String) async throws -> Int {
-                let cluster: Value = [
-                    "apiVersion": "lodestone.dev/v1alpha1", "kind": "EtcdCluster",
-                    "metadata": ["name": "one", "namespace": .string(namespace)], "spec": ["version": "3.4.23"],
-                ]
-                let body: Value = [
-                    "metadata": ["name": "strict"], "spec": ["clusterRef": ["name": "one"], "type": "Health"],
-                    "precededBy": [cluster],
-                ]
-                var request = HTTPClientRequest(
-                    method: "POST",
-                    path: "/apis/lodestone.dev/v1alpha1/namespaces/default/etcdinspections?precededBy=true\(query)",
-                    headers: [("Authorization", "Bearer \(client.token)"), ("Content-Type", "application/json")])
-                request.body = body.jsonBytes
-                return try await client.http.send(request).status
-            }
-            #expect(try await status("&dryRun=All", namespace: "default") == 201)
-            #expect(try await status("", namespace: "default") == 400)
-            #expect(try await status("&dryRun=All", namespace: "other") == 400)
-            #expect(try await fixture.records(EtcdCluster.self).isEmpty)
         }
     }
 }
