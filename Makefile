@@ -94,6 +94,7 @@ bench:
 	@scripts/fetch-companions
 	@scripts/bench
 	@Benchmarks/everyday.py $(BUILT) --etcd "$$(scripts/find-etcd 3.5.30)" --kubectl .build-companions/kubectl-1.33/kubectl
+	@Benchmarks/folder.py $(BUILT) --etcd "$$(scripts/find-etcd 3.5.30)" --kubectl .build-companions/kubectl-1.33/kubectl
 	@scripts/bench realistic --etcd 3.5.30 --clusters 600 --window 600
 	@for clusters in 1000 10000; do scripts/bench fleet --etcd 3.5.30 --clusters $$clusters --window 300 || exit; done
 	@scripts/bench snapshot restore migrate exact --etcd 3.5.30 --brief --keys 360000

@@ -29,7 +29,7 @@ struct FolderApplication {
         return PlanText(records: plan.records, namespace: connection.namespace)
     }
 
-    /// Reads the files. The pools and clusters of the controller decide where converted clusters run.
+    /// Reads the files; the pools and clusters of the controller decide where converted clusters run.
     private func read(_ sources: [ManifestSource], _ connection: Connection) async throws -> ManifestSet {
         let set: ManifestSet = ManifestReader.survey(sources, namespace: connection.namespace)
         let converted: [RecordQuery] = set.manifests

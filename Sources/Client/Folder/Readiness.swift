@@ -1,9 +1,9 @@
 import Model
 
-/// Whether a record is in the state that its manifest asks for. Each text follows the name of the record.
+/// Whether a record is in the state that its manifest asks for; each text follows the name of the record.
 enum Readiness: Sendable, Equatable {
     case ready(String)
-    /// The record does not serve, or does not go on, and its spec asks for that.
+    /// The record does not serve, or does not continue, and its spec asks for that.
     case resting(String)
     case pending(String)
     /// The record does not become ready unless a person acts.

@@ -9,7 +9,7 @@ struct RecordSetReader {
     /// Until when a request is retried while the controller does not answer, or limits the requests of the user.
     let deadline: ContinuousClock.Instant
 
-    /// The records that exist. Of a list of Secrets only the metadata is read.
+    /// The records that exist; of a list of Secrets only the metadata is read.
     ///
     /// - Throws: `APIError`.
     func read(_ queries: [RecordQuery]) async throws -> [RecordQuery: Value] {

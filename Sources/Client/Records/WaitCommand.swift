@@ -23,7 +23,7 @@ struct WaitCommand: Command {
         With -f and without --for, the command waits until every record of the manifests is in the state that its spec
         asks for. That is the condition Ready; a kind without it only has to exist. It is also a cluster that is
         hibernated, paused or retired, or waits for its migration, a migration or rollout that is paused or waits for an
-        approval, and a suspended record. A record that is missing or has failed for good ends the wait at once.
+        approval, and a suspended record. A record that is missing or has failed permanently ends the wait at once.
         """
     static let operands: [Operand<WaitCommand>] = [
         Operand("KIND/NAME", \.targets, completing: .targets, "Records to wait for; a name alone is a cluster")

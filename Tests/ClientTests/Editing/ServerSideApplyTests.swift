@@ -40,7 +40,8 @@ struct ServerSideApplyTests {
                 "  labels: {team: red}\n", with: "")
             let dry = line + " --dry-run"
             #expect(try await fixture.run(dry, input: less).hasSuffix("\netcdcluster/orders configured (dry run)\n"))
-            #expect(try await fixture.run("diff --server-side -f -", input: less, .failure).contains("-    team: red\n"))
+            #expect(
+                try await fixture.run("diff --server-side -f -", input: less, .failure).contains("-    team: red\n"))
             #expect(try await fixture.run(dry, input: Self.manifest) == "etcdcluster/orders unchanged (dry run)\n")
             #expect(try await record(fixture)[path: "spec", "paused"] == true)
             #expect(try await fixture.run(line, input: less) == "etcdcluster/orders configured\n")

@@ -58,7 +58,9 @@ struct RecordCommandTests {
             let session = controller.session()
             #expect(await session.run("apply -f -", input: text) == .failure)
             let end = "error: nothing was changed, because of 1 mistake\n"
-            #expect(try await controller.store.list(EtcdCluster.self).isEmpty && session.output.isEmpty)
+            let stored = try await controller.store.list(EtcdCluster.self)
+            #expect(stored.isEmpty)
+            #expect(session.output.isEmpty)
             #expect(session.errors == "error: stdin:7: EtcdCluster \"a\": spec.size: cannot be 5 today\n" + end)
             let elsewhere = controller.session()
             #expect(await elsewhere.run("apply -n nowhere -f -", input: Sample.cluster("c")) == .failure)
