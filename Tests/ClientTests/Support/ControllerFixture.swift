@@ -1,4 +1,5 @@
 import API
+import Admission
 import Client
 import Crypto
 import Model
@@ -14,7 +15,8 @@ struct ControllerFixture {
     private let options: APIServer.Options
     private let credentials: APICredentials
 
-    init(_ adjust: (inout APIServer.Options) -> Void = { _ in }) async throws {
+    /// With `admitting`, writes and deletions follow the rules of a controller that knows no etcd.
+    init(admitting: Bool = false, _ adjust: (inout APIServer.Options) -> Void = { _ in }) async throws {
         directory = try TemporaryDirectory("client")
         store = try await RecordStore.open(StoreOptions(directory: directory.file("store")))
         credentials = try APICredentials(in: directory.path, hosts: ["127.0.0.1"])
@@ -27,6 +29,13 @@ struct ControllerFixture {
             listener: listener, tokens: BearerTokens([(token: credentials.adminToken, user: "admin")]))
         options.programVersion = "9.8.7"
         options.programCommit = "0a1b"
+        if admitting {
+            let rules = RecordAdmission(store: store)
+            options.admission.problems = { await rules.problems($0, replacing: $1, of: $2) }
+            options.admission.condition = { rules.condition($0, replacing: $1, of: $2) }
+            options.admission.warnings = { await rules.warnings($0, of: $1) }
+            options.admission.objection = { await rules.objection(toRemoving: $0, of: $1) }
+        }
         adjust(&options)
         self.options = options
     }
