@@ -59,7 +59,9 @@ struct RandomFolderTests {
             for (number, commit) in commits.enumerated() {
                 let folder = "commit-\(number)"
                 try File.makeDirectory(fixture.directory.file(folder))
-                for (name, text) in commit.files { try writeTextFile(fixture.directory.file("\(folder)/\(name)"), text) }
+                for (name, text) in commit.files {
+                    try writeTextFile(fixture.directory.file("\(folder)/\(name)"), text)
+                }
                 let step: Comment = "round \(round), commit \(number): \(commit.edits), \(commit.flaws)"
                 if commit.flaws.isEmpty {
                     try await checkSuccess(of: commit, in: folder, fixture, besides: others, step)

@@ -18,6 +18,9 @@ struct ManualTests {
     @Test("A reader can follow the tutorial")
     func tutorial() async throws { try await follow("tutorial") }
 
+    @Test("A pipeline can take one folder through a year, and a second apply never changes anything")
+    func gitops() async throws { try await follow("gitops") }
+
     @Test(
         "A reader can follow the recipe for Patroni, whose etcd the commands find by themselves",
         .enabled(if: access("/usr/bin/patronictl", X_OK) == 0, "run scripts/setup"))
