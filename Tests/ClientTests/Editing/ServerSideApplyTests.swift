@@ -33,7 +33,7 @@ struct ServerSideApplyTests {
         try await fixture.serving { _ in
             let line = "apply --server-side -f -"
             #expect(try await fixture.run(line, input: Self.manifest) == "etcdcluster/orders created\n")
-            #expect(managers(try await record(fixture)) == ["lodestone/Apply"])
+            #expect(managers(try await record(fixture)) == ["lodestone-apply/Update", "lodestone/Apply"])
             #expect(!(try await fixture.run("get ec orders -o yaml")).contains("managedFields"))
             #expect(try await fixture.run(line, input: Self.manifest) == "etcdcluster/orders unchanged\n")
             let less = Self.manifest.replacing("  paused: true\n", with: "").replacing(
@@ -65,7 +65,7 @@ struct ServerSideApplyTests {
             let forced = "apply --server-side --field-manager ci --force-conflicts -f -"
             #expect(try await fixture.run(forced, input: other) == "etcdcluster/orders configured\n")
             #expect(try await record(fixture)[path: "spec", "paused"] == false)
-            #expect(managers(try await record(fixture)) == ["ci/Apply", "lodestone/Apply"])
+            #expect(managers(try await record(fixture)) == ["ci/Apply", "lodestone-apply/Update", "lodestone/Apply"])
         }
     }
 
@@ -74,11 +74,11 @@ struct ServerSideApplyTests {
         let fixture = try await ControllerFixture()
         try await fixture.serving { _ in
             _ = try await fixture.run("apply -f -", input: Self.manifest)
-            #expect(managers(try await record(fixture)) == ["\(ObjectMeta.applyManager)/Update"])
+            #expect(managers(try await record(fixture)) == ["lodestone-apply/Update"])
             let less = Self.manifest.replacing("  paused: true\n", with: "  deletionPolicy: Delete\n")
             #expect(try await fixture.run("apply --server-side -f -", input: less) == "etcdcluster/orders configured\n")
             let now = try await record(fixture)
-            #expect(managers(now) == ["lodestone/Apply"])
+            #expect(managers(now) == ["lodestone-apply/Update", "lodestone/Apply"])
             #expect(now[path: "spec", "paused"] != true && now[path: "spec", "deletionPolicy"] == "Delete")
         }
     }
