@@ -49,7 +49,7 @@ struct FleetRolloutText {
         if own.name == status.wave { return status.phase.rawValue }
         if own.completionTime != nil { return "Passed" }
         if status.phase.isFinal || rollout.spec.revert { return own.startTime == nil ? "Not begun" : "Not passed" }
-        return rollout.lacksApproval(wave) ? "Needs approval" : "Pending"
+        return rollout.lacksApproval(wave) && !own.clusters.isEmpty ? "Needs approval" : "Pending"
     }
 
     private func clusters(listsAll: Bool) -> [String] {

@@ -95,6 +95,8 @@ package struct WaveStep: TimedStage {
         if spec.isStanding {
             let standing: StandingTurns = StandingTurns(result.record, turns.facts, at: now)
             status.update { standing.follow(&$0) }
+            // If the waves passed now, the rest of the same revert would be a new change.
+            if WaveCounts(status.clusters).unchanged > status.counts.unchanged { status.startTime = now.wholeSeconds }
         } else {
             status.update { [judge] in turns.follow(&$0, judge, mayWrite: !isHeld) }
         }

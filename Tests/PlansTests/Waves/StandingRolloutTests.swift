@@ -138,6 +138,18 @@ import Testing
         #expect(bench.versions == [Self.old, Self.old] && bench.status.phase == .completed, "\(bench.status.message)")
     }
 
+    @Test("A revert that reaches the waiting cluster first still lets the changed one return without a soak")
+    func revertOneByOne() {
+        var bench = Bench()
+        bench.commit(Self.new)
+        bench.run()
+        bench.commit(Self.old, to: ["prod"])
+        bench.run(passes: 2)
+        bench.commit(Self.old, to: ["test"])
+        bench.run(passes: 5)
+        #expect(bench.versions == [Self.old, Self.old] && bench.status.counts.reverted == 1, "\(bench.status.message)")
+    }
+
     @Test(
         "A stop stays after a further change, and after a revert of only some manifests",
         arguments: [("3.5.33", ["test", "prod"], "3.5.30"), ("3.5.16", ["test"], "3.5.16")])
