@@ -30,7 +30,7 @@ struct FolderRecord {
         var setting: (field: String, values: [String])? {
             switch self {
             case .secret: ("data.extra", ["b25l", "dHdv"])
-            case .cluster: ("spec.args.log-level", ["warn", "error"])
+            case .cluster: ("spec.holdLimit", ["2s", "30s"])
             case .inspection: ("spec.historyLimit", ["5", "50"])
             case .gateway: ("spec.replicas", ["2", "3"])
             case .policy: ("spec.mode", ["Enforce"])
