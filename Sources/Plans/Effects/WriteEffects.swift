@@ -12,6 +12,12 @@ package enum WriteEffects {
     /// - Returns: The effects; none if the write does nothing to what runs.
     package static func of(_ new: Value?, replacing old: Value?, of kind: Kind, _ facts: EffectFacts) -> [RecordEffect]
     {
+        // Most records of a folder stay as they are, and need not be decoded.
+        if let new, let old, new["spec"] == old["spec"], new["data"] == old["data"],
+            new[path: "metadata", "labels"] == old[path: "metadata", "labels"]
+        {
+            return []
+        }
         var list: EffectList = EffectList()
         func describe<Record: Resource>(_ rule: (Record?, Record?, EffectFacts, inout EffectList) -> Void) {
             var future: Value? = new
