@@ -37,6 +37,9 @@ package enum ClearingStage: ClusterStage {
 
     private static let stored: Outcome = .again(after: .zero, because: "the step is stored before it is taken")
 
+    /// Short, because a leader would try for seconds to hand over to members that also stop.
+    static let stopGrace: Duration = .seconds(1)
+
     /// Whether the step needs the migrations.
     package static func concerns(_ cluster: EtcdCluster) -> Bool {
         cluster.isUnwritten || cluster.spec.restore?.migrationRef != nil && cluster.status.restore?.phase != .succeeded
@@ -162,7 +165,7 @@ package enum ClearingStage: ClusterStage {
             step.next = .again(after: .milliseconds(200), because: "the running work on the members is being cancelled")
             return step
         }
-        try facts.after(.members(.stop()))
+        try facts.after(.members(.stop(grace: stopGrace)))
         return nil
     }
 }

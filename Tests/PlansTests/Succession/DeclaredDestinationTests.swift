@@ -112,7 +112,7 @@ struct DeclaredDestinationTests {
         #expect(MigrationFacts(seeding, source: nil, destination: written, jobs: [:]).isDestinationTaken)
 
         let checked = Self.clear(cluster, seeding)
-        #expect(checked.effects == [.endJobs, .members(.stop()), .readRevision])
+        #expect(checked.effects == [.endJobs, .members(.stop(grace: ClearingStage.stopGrace)), .readRevision])
         cluster.status = checked.status
         #expect(cluster.status.clearing == .quarantining && Self.clear(cluster, seeding).status.clearing == .finished)
     }
