@@ -123,8 +123,10 @@ struct APIClient: Sendable {
 
     // MARK: Writing
 
-    func create(_ document: Value, _ query: RecordQuery, dryRun: Bool = false) async throws -> Value {
-        try await json("POST", query.collectionPath, writing(dryRun), body: document)
+    func create(_ document: Value, _ query: RecordQuery, as manager: String = "lodestone", dryRun: Bool = false)
+        async throws -> Value
+    {
+        try await json("POST", query.collectionPath, writing(dryRun, as: manager), body: document)
     }
 
     /// Replaces a record.

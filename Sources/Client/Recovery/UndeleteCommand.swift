@@ -72,8 +72,10 @@ struct UndeleteCommand: Command {
         document["status"] = nil
         let created: Value
         do {
+            // With a manager of its own, the former labels do not make `apply --prune` delete the cluster again.
             created = try await connection.client.create(
-                document, RecordQuery(EtcdCluster.kind, namespace: connection.namespace), dryRun: isDryRun)
+                document, RecordQuery(EtcdCluster.kind, namespace: connection.namespace), as: "lodestone-undelete",
+                dryRun: isDryRun)
         } catch let error as APIError where error.isAlreadyExists {
             throw CommandFailure(
                 "etcdcluster/\(record.metadata.name) exists; choose another name for the deleted cluster with --as")

@@ -64,6 +64,16 @@ struct SetPruningTests {
         #expect(plan.records.last?.warnings.first?.contains("lodestone delete secret key") == true)
     }
 
+    @Test("A cluster that a person has restored is not pruned for the labels of its source")
+    func restored() async throws {
+        let api = try await APIFixture()
+        try await api.pruneSet([Shop.cluster("orders")])
+        let copy = Shop.cluster("copy").merging(patch: ["spec": ["restore": ["backupRef": ["name": "last"]]]])
+        let created = try await api.call("POST", "\(Sample.clusters)?fieldManager=lodestone", copy)
+        try #require(created.status == 201, "\(created.text)")
+        #expect(try await api.pruneSet([Shop.cluster("orders")]).changes == [])
+    }
+
     @Test("A namespace stays while it has a record of the folder, or of a person")
     func namespace() async throws {
         let api = try await APIFixture()

@@ -74,6 +74,8 @@ struct Leftovers: Sendable {
         else { return nil }
         let applied: AppliedFields = AppliedFields(of: document)
         if let folder = applied.folder, folder.selector != request.selector { return nil }
+        // `lodestone restore` gives a new cluster the labels of its source, under the manager of release 1.3's apply.
+        if !applied.isNoted, document[path: "spec", "restore"] != .none { return nil }
         let keys: Set<String> = applied.keys(in: "labels", appliedBy: request.owner)
         let hasLabels: Bool = request.prune.allSatisfy { key, value in
             keys.contains(key) && document[path: "metadata", "labels", key]?.string == value
