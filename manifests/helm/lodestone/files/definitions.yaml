@@ -103,6 +103,9 @@ spec:
               version:
                 type: string
                 description: The etcd version to run, such as "3.4.23". Local only.
+              downgradeFrom:
+                type: string
+                description: The etcd version that the cluster leaves for a lower spec.version. Local only. Without it, a lower version is rejected. It permits only the write that sets it, so it can stay in the manifest.
               size:
                 type: integer
                 format: int64
@@ -387,7 +390,7 @@ spec:
                         description: The record's name, in the same namespace.
                     required:
                     - name
-                    description: An EtcdMigration in the same namespace that copies the data from another cluster; the migration sets it.
+                    description: An EtcdMigration in the same namespace that copies the data from another cluster; the controller sets it.
                   backupRef:
                     type: object
                     properties:
@@ -2177,7 +2180,7 @@ spec:
                 format: int64
                 minimum: 1
                 maximum: 65535
-                description: The port of all instances; each then needs a machine of its own. By default, each instance gets a free port and keeps it. Needs rights in all namespaces.
+                description: The port of all instances; each then needs a machine of its own. By default, each instance gets a free port and keeps it, also if the gateway is deleted and created again. Needs rights in all namespaces.
               replicas:
                 type: integer
                 format: int64
@@ -2337,6 +2340,9 @@ spec:
                     x-kubernetes-list-type: atomic
                     description: Secrets with tls.crt and tls.key for connections to the members. A client uses the certificate with its own common name; a certificate without a common name serves all others. Needed if Lodestone does not have the key of the cluster's authority.
                 description: Certificates that the cluster's authority cannot give. Without them, the gateway has TLS if its cluster has.
+              deletionProtection:
+                type: boolean
+                description: Whether requests to delete the record are rejected. By default, only if it has had clients within a day.
             required:
             - clusterRef
             description: The desired state of the gateway.
