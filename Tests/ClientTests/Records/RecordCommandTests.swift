@@ -64,7 +64,9 @@ struct RecordCommandTests {
             #expect(session.errors == "error: stdin:7: EtcdCluster \"a\": spec.size: cannot be 5 today\n" + end)
             let elsewhere = controller.session()
             #expect(await elsewhere.run("apply -n nowhere -f -", input: Sample.cluster("c")) == .failure)
-            #expect(elsewhere.errors == "error: stdin:1: EtcdCluster \"c\": namespaces \"nowhere\" not found\n" + end)
+            #expect(
+                elsewhere.errors == "error: stdin:1: EtcdCluster \"c\": Namespace \"nowhere\" does not exist; add a "
+                    + "manifest of it, or correct metadata.namespace\n" + end)
         }
     }
 

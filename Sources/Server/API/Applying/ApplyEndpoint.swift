@@ -72,7 +72,7 @@ struct ApplyEndpoint: Sendable {
             for (place, failure) in failures.sorted(by: { $0.key < $1.key })
             where !mistakes.records.contains(writes[place].id) {
                 if place < written.count {
-                    try mistakes.add(APIStatus(failure), written[place].draft.source)
+                    try mistakes.add(failure, written[place].draft.source)
                 } else {
                     try mistakes.add(APIStatus(failure), pruning: writes[place].id)
                 }

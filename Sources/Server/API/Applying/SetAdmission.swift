@@ -180,8 +180,11 @@ struct SetAdmission: Sendable {
         let deletions: [Result<Removal, APIStatus>] = await view.inForce {
             await Self.each(pruned) { (record) async throws(APIStatus) in
                 let document: Value = records.store.shown(record).document
+                if let why = try await records.removal.objection(toRemoving: document, of: record.id.kind) {
+                    throw APIStatus(.forbidden, "has left the manifests, but cannot be pruned: \(why)")
+                }
                 return Removal(
-                    record: record, warnings: try await records.removal.admit(removing: document, record.id),
+                    record: record, warnings: await records.admission.removalWarnings(document, record.id.kind),
                     effects: await records.admission.effects(.none, document, record.id.kind))
             }
         }

@@ -31,6 +31,14 @@ struct SetMistakes: Sendable {
         note(status, source.id, isDeletion: false)
     }
 
+    mutating func add(_ failure: StoreError, _ source: NamedManifest) throws(APIStatus) {
+        guard case .notFound(let missing) = failure, missing.kind == Namespace.kind else {
+            return try add(APIStatus(failure), source)
+        }
+        let remedy: String = "add a manifest of it, or correct metadata.namespace"
+        try add(APIStatus(.notFound, "Namespace \"\(missing.name)\" does not exist; \(remedy)"), source)
+    }
+
     mutating func add(_ status: APIStatus, pruning id: RecordID) throws(APIStatus) {
         try add(status, at: nil, PlannedName(id))
         note(status, id, isDeletion: true)

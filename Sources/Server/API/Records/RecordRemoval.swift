@@ -88,7 +88,11 @@ struct RecordRemoval: Sendable {
     func remove(_ id: RecordID, _ options: DeleteOptions) async throws(APIStatus) -> Outcome {
         try requireUnreserved(id)
         let record = try await answering { () async throws(StoreError) in try await store.get(id) }.document
-        let warnings: [String] = try await admit(removing: record, id, orphansDependents: options.orphansDependents)
+        if let why = try await objection(toRemoving: record, of: id.kind, orphansDependents: options.orphansDependents)
+        {
+            throw Self.forbidden(id, why)
+        }
+        let warnings: [String] = await admission.removalWarnings(record, id.kind)
         var options = options
         // Only the record that admission has checked may be deleted, not another one that has its name now.
         options.uid = options.uid ?? record[path: "metadata", "uid"]?.string
@@ -109,18 +113,14 @@ struct RecordRemoval: Sendable {
         try rules.checkRemoval(of: id)
     }
 
-    /// Checks the admission rules of a deletion, and returns warnings for the client.
-    func admit(
-        removing record: Value, _ id: RecordID, orphansDependents: Bool = false
-    ) async throws(APIStatus) -> [String] {
+    /// Returns why admission refuses a deletion; nil if it allows it.
+    func objection(
+        toRemoving record: Value, of kind: Kind, orphansDependents: Bool = false
+    ) async throws(APIStatus) -> String? {
         // A deletion that has already started may continue.
-        if record[path: "metadata", "deletionTimestamp"] == nil {
-            if let objection = await admission.objection(record, id.kind) { throw Self.forbidden(id, objection) }
-            if !orphansDependents, let objection = try await objection(toRemovingDependentsOf: record) {
-                throw Self.forbidden(id, objection)
-            }
-        }
-        return await admission.removalWarnings(record, id.kind)
+        guard record[path: "metadata", "deletionTimestamp"] == nil else { return nil }
+        if let objection = await admission.objection(record, kind) { return objection }
+        return orphansDependents ? nil : try await objection(toRemovingDependentsOf: record)
     }
 
     private static func forbidden(_ id: RecordID, _ why: String) -> APIStatus {
