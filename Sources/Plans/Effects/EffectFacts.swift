@@ -5,6 +5,8 @@ package struct EffectFacts {
     /// A group of records that ``WriteEffects/needs(_:replacing:of:)`` asks for.
     package enum Need {
         case clustersOfNamespace
+        /// The clusters that name the written Secret.
+        case usersOfSecret
         case allClusters
         case hosts
         case rollouts
@@ -16,6 +18,17 @@ package struct EffectFacts {
     let now: Timestamp
 
     package init(now: Timestamp) { self.now = now }
+
+    /// The clusters by the names of the Secrets that their specs refer to.
+    package static func bySecret(_ clusters: [EtcdCluster]) -> [String: [EtcdCluster]] {
+        var users: [String: [EtcdCluster]] = [:]
+        for cluster in clusters {
+            for name in Set(ReferencedSecrets.references(in: [cluster.spec.encoded]).map(\.name)) {
+                users[name, default: []].append(cluster)
+            }
+        }
+        return users
+    }
 
     /// The machines as placement sees them, the controller's own first; `changed` stands for the record of its name.
     package func machines(with changed: EtcdHost? = nil) -> [HostView] {

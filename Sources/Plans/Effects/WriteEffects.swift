@@ -73,7 +73,7 @@ package enum WriteEffects {
         case EtcdGateway.kind where changesSpec: return [.clustersOfNamespace, .hosts]
         case EtcdHost.kind where changesSpec || changes("metadata", "labels"): return [.allClusters, .hosts]
         case EtcdHostPool.kind where changesSpec: return [.hosts]
-        case Secret.kind where new?["data"] != old["data"]: return [.clustersOfNamespace]
+        case Secret.kind where new?["data"] != old["data"]: return [.usersOfSecret]
         default: return []
         }
     }

@@ -15,6 +15,7 @@ struct EffectReader {
                 case .hosts: facts.hosts = try await all(EtcdHost.self)
                 case .rollouts: facts.rollouts = try await all(EtcdRollout.self)
                 case .allClusters: facts.clusters = try await all(EtcdCluster.self)
+                case .usersOfSecret: facts.clusters = try await users(ofSecret: old?["metadata"])
                 case .clustersOfNamespace:
                     let namespace: String? = old?[path: "metadata", "namespace"]?.string
                     facts.clusters = try await all(EtcdCluster.self, in: namespace)
@@ -27,6 +28,15 @@ struct EffectReader {
         guard let failure else { return effects }
         let object: String = "perhaps more: other records cannot be read (\(failure))"
         return effects + [RecordEffect(.changes, object, dangerous: true)]
+    }
+
+    /// A set can change thousands of Secrets, so the clusters of a namespace are searched once.
+    private func users(ofSecret metadata: Value?) async throws(StoreError) -> [EtcdCluster] {
+        let namespace: String? = metadata?["namespace"]?.string
+        let users: [String: [EtcdCluster]] = try await ProposedSet.once("users of Secrets \(namespace ?? "*")") {
+            () async throws(StoreError) in EffectFacts.bySecret(try await all(EtcdCluster.self, in: namespace))
+        }
+        return users[metadata?["name"]?.string ?? ""] ?? []
     }
 
     private func all<Object: Resource>(
