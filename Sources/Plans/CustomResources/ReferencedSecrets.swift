@@ -1,4 +1,4 @@
-import Model
+package import Model
 
 /// Copies the Secrets that a spec names from Kubernetes into the store.
 ///
@@ -118,4 +118,9 @@ struct ReferencedSecrets {
 extension Secret {
     /// Whether it is a copy, or a password that was made for a custom resource.
     var isOpenToKubernetes: Bool { metadata.annotations[RecordOrigin.key] != nil }
+}
+
+extension Value {
+    /// The names of the Secrets that a spec refers to, each once.
+    package var referencedSecrets: [String] { ReferencedSecrets.references(in: [self]).map(\.name) }
 }

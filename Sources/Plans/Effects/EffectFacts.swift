@@ -4,7 +4,8 @@ package import Model
 package struct EffectFacts {
     /// A group of records that ``WriteEffects/needs(_:replacing:of:)`` asks for.
     package enum Need {
-        case clustersOfNamespace
+        /// The clusters that the written gateway serves or names.
+        case clustersOfGateway
         /// The clusters that name the written Secret.
         case usersOfSecret
         case allClusters
@@ -23,7 +24,7 @@ package struct EffectFacts {
     package static func bySecret(_ clusters: [EtcdCluster]) -> [String: [EtcdCluster]] {
         var users: [String: [EtcdCluster]] = [:]
         for cluster in clusters {
-            for name in Set(ReferencedSecrets.references(in: [cluster.spec.encoded]).map(\.name)) {
+            for name in cluster.spec.encoded.referencedSecrets {
                 users[name, default: []].append(cluster)
             }
         }

@@ -70,7 +70,7 @@ package enum WriteEffects {
         switch kind {
         case EtcdCluster.kind where changesSpec:
             return changes("spec", "placement") || changes("spec", "learners") ? [.rollouts, .hosts] : [.rollouts]
-        case EtcdGateway.kind where changesSpec: return [.clustersOfNamespace, .hosts]
+        case EtcdGateway.kind where changesSpec: return [.clustersOfGateway, .hosts]
         case EtcdHost.kind where changesSpec || changes("metadata", "labels"): return [.allClusters, .hosts]
         case EtcdHostPool.kind where changesSpec: return [.hosts]
         case Secret.kind where new?["data"] != old["data"]: return [.usersOfSecret]

@@ -1,4 +1,5 @@
 import Model
+import Plans
 import Store
 
 /// A set of writes does not delete a Secret or a cluster that a record needs which stays.
@@ -56,17 +57,6 @@ struct PruningRules {
         let namespace: String = record.id.namespace
         return Set(
             clusters.map { RecordID(EtcdCluster.kind, namespace: namespace, name: $0) }
-                + secrets(in: spec).map { RecordID(Secret.kind, namespace: namespace, name: $0) })
-    }
-
-    /// The names in all fields such as `secretRef` and `clientSecretRefs`.
-    private static func secrets(in value: Value, isReference: Bool = false) -> [String] {
-        if let elements = value.array { return elements.flatMap { secrets(in: $0, isReference: isReference) } }
-        guard !isReference else { return value["name"]?.string.map { [$0] } ?? [] }
-        var names: [String] = []
-        for (field, member) in value.members ?? [:] {
-            names += secrets(in: member, isReference: field.hasSuffix("ecretRef") || field.hasSuffix("ecretRefs"))
-        }
-        return names
+                + spec.referencedSecrets.map { RecordID(Secret.kind, namespace: namespace, name: $0) })
     }
 }

@@ -16,9 +16,7 @@ struct EffectReader {
                 case .rollouts: facts.rollouts = try await all(EtcdRollout.self)
                 case .allClusters: facts.clusters = try await all(EtcdCluster.self)
                 case .usersOfSecret: facts.clusters = try await users(ofSecret: old?["metadata"])
-                case .clustersOfNamespace:
-                    let namespace: String? = old?[path: "metadata", "namespace"]?.string
-                    facts.clusters = try await all(EtcdCluster.self, in: namespace)
+                case .clustersOfGateway: facts.clusters = try await clusters(ofGateway: [new, old].compactMap(\.self))
                 }
             }
         } catch {
@@ -28,6 +26,18 @@ struct EffectReader {
         guard let failure else { return effects }
         let object: String = "perhaps more: other records cannot be read (\(failure))"
         return effects + [RecordEffect(.changes, object, dangerous: true)]
+    }
+
+    private func clusters(ofGateway states: [Value]) async throws(StoreError) -> [EtcdCluster] {
+        let gateways: [EtcdGateway] = states.compactMap { try? EtcdGateway(document: $0) }
+        let namespace: String = gateways.first?.metadata.namespace ?? ""
+        var clusters: [EtcdCluster] = []
+        for name in Set(gateways.flatMap { [$0.spec.clusterRef.name, $0.clusterName] }) {
+            if let cluster = try await store.find(EtcdCluster.self, named: name, in: namespace) {
+                clusters.append(cluster)
+            }
+        }
+        return clusters
     }
 
     /// A set can change thousands of Secrets, so the clusters of a namespace are searched once.
