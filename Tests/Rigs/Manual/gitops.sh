@@ -17,7 +17,7 @@ printed_example() { # HEADING
     local example
     example=$(awk -v heading="## $1" '/^## / { here = $0 == heading }
         /^```/ { plain = !open && $0 == "```"; open = !open; next } here && plain' "$project/docs/gitops.md" |
-        sed "s/3\.5\.16/${older##*-}/g; s/3\.5\.30/${newer##*-}/g")
+        sed "/^\.\.\.$/d; s/3\.5\.16/${older##*-}/g; s/3\.5\.30/${newer##*-}/g")
     [ -n "$example" ]
     if grep -vxFf "$scratch/printed" <<<"$example"; then echo "these lines were not printed" && return 1; fi
 }
@@ -36,7 +36,7 @@ settled() {
     output=$(lodestone diff -f $manifests --prune -l repo=fleet) || { echo "$output" && return 1; }
     output=$("$program" apply -f $manifests --prune -l repo=fleet)
     if grep -v ' unchanged$' <<<"$output"; then return 1; fi
-    kubectl apply -f $manifests --dry-run=server
+    output=$(kubectl apply -f $manifests --dry-run=server 2>&1) || { echo "$output" && return 1; }
     [ "$(records)" = "$before" ]
 }
 
@@ -63,6 +63,7 @@ after_gitops_create_a_cluster() {
 }
 
 after_gitops_import_a_cluster() {
+    confirm_key prod
     settled
     shows /var/backups/etcd lodestone get ec prod -o 'jsonpath={.spec.backup.storage.path}'
     orders=$(records | grep '"EtcdCluster","orders"')
@@ -75,12 +76,13 @@ after_gitops_share_settings_with_kustomize() {
 }
 
 after_gitops_upgrade_in_waves() {
-    grep -q 'etcdrollout/waves created' "$scratch/printed" || return 0
+    grep -q 'etcdrollout/fleet created' "$scratch/printed" || return 0
     printed_example 'Upgrade in waves'
     settled
     run_version "$newer" orders staging
-    lodestone get etcdrollouts waves -o json | jq -e '.status.waves |
-        map([.name, .clusters[].name]) == [["test", "staging"], ["prod", "orders"]]'
+    # Each cluster makes a backup when its turn begins.
+    lodestone get eb -o json | jq -e '[.items[] | select(.metadata.name | contains("-upgrade-"))] |
+        sort_by(.metadata.creationTimestamp) | map(.spec.clusterRef.name) == ["staging", "orders"]'
 }
 
 after_gitops_move_a_cluster() {
@@ -89,17 +91,17 @@ after_gitops_move_a_cluster() {
         shows 3 shop orders2 get /prices/tea --print-value-only
         shop orders2 put /prices/coffee 4
         shows 4 lodestone value orders2 /prices/coffee
-        moved=$(records)
     fi
 }
 
 after_gitops_revert_a_commit() {
-    if has downgradeFrom; then
-        settled
-        run_version "$older" orders2 staging
-    else
+    settled
+    if [ -e old.yaml ]; then
         printed_example 'Revert a commit'
-        [ "$(records)" = "$moved" ]
+        run_version "$newer" orders2 staging
+    else
+        [ "$(grep -c '^etcdgateway/shop configured$' "$scratch/printed")" = 2 ]
+        shows Leader lodestone get eg shop -o 'jsonpath={.spec.routing}'
     fi
 }
 
@@ -114,13 +116,13 @@ after_gitops_remove_a_cluster() {
 # The machine is lost with all that the controller has started, but the storage and the kubeadm node remain.
 before_gitops_rebuild_the_site() {
     local pids
-    shop orders2 put /prices/milk 5
-    eventually shows 5 lodestone value orders2 /prices/milk --at-revision \
-        "$(shop orders2 get /prices/milk -w json | jq .header.revision)"
+    eventually shows 4 lodestone value orders2 /prices/coffee --at-revision \
+        "$(shop orders2 get /prices/coffee -w json | jq .header.revision)"
     pids=$(lodestone get ec,eg -o json | jq '.items[].status | .. | .pid? | numbers')
     stop controller KILL
-    xargs kill -KILL <<<"$pids"
-    rm -rf /var/lib/lodestone
+    # The member of a trial restore may have ended.
+    xargs kill -KILL <<<"$pids" || true
+    mv /var/lib/lodestone /var/lib/lodestone.lost
     systemctl start lodestone
     lodestone wait --for ready --timeout 2m
 }
@@ -128,7 +130,7 @@ before_gitops_rebuild_the_site() {
 after_gitops_rebuild_the_site() {
     local before
     settled
-    shows $'4\n5\n3' shop orders2 get /prices/ --prefix --print-value-only
+    shows $'4\n3' shop orders2 get /prices/ --prefix --print-value-only
     before=$(records)
     kubectl apply -k fleet
     [ "$(records)" = "$before" ]
