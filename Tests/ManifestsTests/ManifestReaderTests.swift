@@ -188,6 +188,14 @@ struct ManifestReaderTests {
             ("text\n", "1: a record must be an object with apiVersion and kind, not a string"),
             ("kind: EtcdCluster\n", "1: apiVersion: must be given, such as \"lodestone.dev/v1alpha1\""),
             ("apiVersion: v1\n", "1: kind: must be given, such as \"EtcdCluster\""),
+            (
+                "resources: [a.yaml]\n",
+                "1: this is a file of Kustomize; apply the output of \"kubectl kustomize\" instead"
+            ),
+            (
+                "kind: Kustomization\n",
+                "1: this is a file of Kustomize; apply the output of \"kubectl kustomize\" instead"
+            ),
             ("apiVersion: v1\nkind: 3\n", "2: kind: must be given, such as \"EtcdCluster\""),
             (
                 "apiVersion: v1\nkind: EtcdCluster\n",

@@ -142,6 +142,12 @@ public struct ManifestReader {
         guard value.members != nil else {
             return problem(FieldPath(), "a record must be an object with apiVersion and kind, not \(value.typeName)")
         }
+        // Kustomize needs no kind in this file.
+        guard value["kind"]?.string != "Kustomization", value["kind"]?.string != nil || value["resources"]?.array == nil
+        else {
+            return problem(
+                FieldPath(), "this is a file of Kustomize; apply the output of \"kubectl kustomize\" instead")
+        }
         guard let apiVersion = value["apiVersion"]?.string, !apiVersion.isEmpty else {
             return problem("apiVersion", "must be given, such as \"lodestone.dev/v1alpha1\"")
         }
