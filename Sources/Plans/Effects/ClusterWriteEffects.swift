@@ -35,13 +35,14 @@ struct ClusterWriteEffects {
             for row in table { row.rule?(change, &list) }
             change.restarts(&list)
             change.undoneRollouts(&list)
-        case (let new?, nil): creation(of: new.spec, &list)
+        case (let new?, nil): creation(of: new, facts, &list)
         case (nil, let old?): removal(of: old, &list)
         case (nil, nil): break
         }
     }
 
-    private static func creation(of spec: EtcdClusterSpec, _ list: inout EffectList) {
+    private static func creation(of cluster: EtcdCluster, _ facts: EffectFacts, _ list: inout EffectList) {
+        let spec: EtcdClusterSpec = cluster.spec
         guard spec.provider == .local else {
             let work: String = spec.backup == nil ? "inspect" : "inspect and back up"
             return list.add(.starts, "to \(work) the cluster at \(EffectList.list(spec.endpoints))")
@@ -52,6 +53,9 @@ struct ClusterWriteEffects {
         } else if let restore = spec.restore {
             let backup: String? = restore.backupRef?.name ?? restore.backup
             list.add(.restores, backup.map { "the backup \($0.inert)" } ?? "a stored state", "spec.restore")
+        } else if let migration = CopySource.migration(to: cluster, among: facts.migrations) {
+            let otherwise: String = spec.bootstrap == .restoreOrEmpty ? ", or from the backups of its name, if any" : ""
+            list.add(.gets, "its data from EtcdMigration \(migration.metadata.name)\(otherwise)")
         } else if spec.bootstrap == .restoreOrEmpty {
             list.add(.restores, "the latest state from the backups of its name, if there are any", "spec.bootstrap")
         }
@@ -73,6 +77,7 @@ struct ClusterWriteEffects {
 
     /// When members follow the spec, if not at once; it begins with a space.
     private func time(isPaced: Bool = false) -> String {
+        if old.isRetired { return " only if the retired cluster runs again" }
         if new.spec.paused { return " once the cluster is no longer paused" }
         if new.spec.hibernated { return " once the cluster wakes" }
         guard isPaced, let pacer = facts.rollouts.pacer(of: new) else { return "" }
@@ -103,13 +108,15 @@ struct ClusterWriteEffects {
             let highest = old.highestVersion
         else { return }
         let field: String = "spec.version"
+        // Otherwise the sentence about the restarts has the time.
+        let when: String = old.isRetired ? time() : ""
         let lowest: EtcdVersion = old.memberVersions.min() ?? highest
         if old.status.clusterID.isEmpty {
             list.compare(old.spec.version, new.spec.version, "the etcd of the new cluster to \(wanted)", field)
         } else if wanted < highest {
-            list.add(.downgrades, "etcd from \(highest) to \(wanted)", field, dangerous: true)
+            list.add(.downgrades, "etcd from \(highest) to \(wanted)\(when)", field, dangerous: true)
         } else if lowest < wanted {
-            list.add(.upgrades, "etcd from \(lowest) to \(wanted)", field)
+            list.add(.upgrades, "etcd from \(lowest) to \(wanted)\(when)", field)
         } else if new.spec.version != old.spec.version {
             list.add(.cancels, "the change to etcd \(old.spec.version ?? "")", field)
         }
@@ -187,7 +194,7 @@ struct ClusterWriteEffects {
         }
         let voters: Int = restarting(old.plannedMembers, atMost: new.spec.size ?? 0)
         let learners: Int = restarting(old.status.learners, atMost: new.spec.learners?.count ?? 0)
-        guard voters + learners > 0 else { return }
+        guard voters + learners > 0, !old.isRetired else { return }
         let isAlone: Bool = voters == 1 && old.plannedMembers.count == 1
         let who: [String] =
             (voters == 0 ? [] : [isAlone ? "the only member" : voters.counted("member")])

@@ -11,11 +11,13 @@ package struct EffectFacts {
         case allClusters
         case hosts
         case rollouts
+        case migrationsOfNamespace
     }
 
     package var clusters: [EtcdCluster] = []
     package var hosts: [EtcdHost] = []
     package var rollouts: [EtcdRollout] = []
+    package var migrations: [EtcdMigration] = []
     let now: Timestamp
 
     package init(now: Timestamp) { self.now = now }

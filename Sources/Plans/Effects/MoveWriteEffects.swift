@@ -21,7 +21,9 @@ enum MoveWriteEffects {
         if !isOver, spec.goal == .migrated, begins(isApproved) {
             let loss: String =
                 spec.cutover.source == .frozen ? "clients lose \(source), and must use" : "clients must use"
-            list.add(.approves, "the cut-over: \(loss) \(destination)", "spec.cutover.\(approval)", dangerous: true)
+            list.add(
+                .approves, "the cut-over: \(loss) \(destination) unless a gateway moves them",
+                "spec.cutover.\(approval)", dangerous: true)
         } else if !isOver, old != nil, begins({ !isApproved($0) }) {
             list.add(.revokes, "the approval of the cut-over", "spec.cutover.\(approval)")
         }

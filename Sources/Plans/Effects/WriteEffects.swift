@@ -64,7 +64,7 @@ package enum WriteEffects {
 
     /// The other records that the effects of a write depend on; most writes need none.
     package static func needs(_ new: Value?, replacing old: Value?, of kind: Kind) -> [EffectFacts.Need] {
-        guard let old else { return [] }
+        guard let old else { return kind == EtcdCluster.kind ? [.migrationsOfNamespace] : [] }
         func changes(_ part: String, _ field: String) -> Bool { new?[part]?[field] != old[part]?[field] }
         let changesSpec: Bool = new != .none && new?["spec"] != old["spec"]
         switch kind {

@@ -97,6 +97,28 @@ struct ClusterWriteEffectsTests {
         #expect(Self.text(begun, ["version": "3.5.16"]) == "downgrades etcd from 3.5.30 to 3.5.16!; restarts 1 member")
     }
 
+    @Test("No member of a retired cluster restarts")
+    func retired() throws {
+        var old = try Self.cluster()
+        old.status.retirement = ClusterRetirement()
+        old.status.retirement?.successor = "b"
+        #expect(
+            Self.text(old, ["version": "3.5.33"])
+                == "upgrades etcd from 3.5.30 to 3.5.33 only if the retired cluster runs again")
+    }
+
+    @Test("A new destination gets its data from its migration")
+    func destination() throws {
+        var (facts, migration) = (EffectFacts(now: .now), EtcdMigration())
+        migration.metadata = ObjectMeta(name: "m", namespace: "default")
+        migration.spec.destinationRef.name = "a"
+        facts.migrations = [migration]
+        var new = try Self.cluster()
+        new.status = EtcdClusterStatus()
+        let effects = WriteEffects.of(new.document, replacing: .none, of: EtcdCluster.kind, facts)
+        #expect(Self.text(effects) == "creates 3 members with etcd 3.5.30; gets its data from EtcdMigration m")
+    }
+
     @Test("A change names the rollout that paces it, and the one that it undoes")
     func rollouts() throws {
         var (facts, rollout) = (EffectFacts(now: .now), EtcdRollout())

@@ -27,7 +27,7 @@ struct WriteEffectsTests {
     @Test("An approval, also by the mode, is dangerous until the migration is over")
     func migration() throws {
         var old = try record(EtcdMigration.self, ["sourceRef": ["name": "a"], "destinationRef": ["name": "b"]])
-        let approval = "approves the cut-over: clients lose a, and must use b!"
+        let approval = "approves the cut-over: clients lose a, and must use b unless a gateway moves them!"
         #expect(text(old, nil) == "starts to copy a to b")
         #expect(text(nil, old) == "stops copying a to b!")
         #expect(Clusters.text(old, ["cutover": ["approved": true]]) == approval)

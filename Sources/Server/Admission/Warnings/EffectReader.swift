@@ -15,6 +15,9 @@ struct EffectReader {
                 case .hosts: facts.hosts = try await all(EtcdHost.self)
                 case .rollouts: facts.rollouts = try await all(EtcdRollout.self)
                 case .allClusters: facts.clusters = try await all(EtcdCluster.self)
+                case .migrationsOfNamespace:
+                    let namespace: String? = new?[path: "metadata", "namespace"]?.string
+                    facts.migrations = try await all(EtcdMigration.self, in: namespace)
                 case .usersOfSecret: facts.clusters = try await users(ofSecret: old?["metadata"])
                 case .clustersOfGateway: facts.clusters = try await clusters(ofGateway: [new, old].compactMap(\.self))
                 }
