@@ -60,7 +60,7 @@ struct SetAccessTests {
         let before = api.store.revision
         #expect(try await api.applySet([old], token: otto).changes == [] && api.store.revision == before)
         #expect(try await api.applySet([new], token: otto).changes == ["Secret default/key configured"])
-        #expect(try await api.store.get(Secret.self, named: "key").text("password") == "other")
+        #expect(try await api.store.get(Secret.self, named: "key", in: "default").text("password") == "other")
     }
 
     @Test("A client that sends its own field managers cannot change the folder of a record")

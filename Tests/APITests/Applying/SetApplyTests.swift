@@ -57,7 +57,7 @@ struct SetApplyTests {
             type: "application/merge-patch+json")
         let plan = try await api.applySet([Shop.cluster("orders")]) { $0.isServerSide = isServerSide }
         #expect(plan.changes == ["EtcdCluster default/orders configured"])
-        let metadata = try await api.store.get(EtcdCluster.self, named: "orders").metadata
+        let metadata = try await api.store.get(EtcdCluster.self, named: "orders", in: "default").metadata
         #expect(metadata.labels == ["app": "shop", "own": "1", "team": "b"] && metadata.annotations.isEmpty)
         #expect(metadata.isApplied)
     }
@@ -69,10 +69,10 @@ struct SetApplyTests {
         for name in ["orders", "users"] {
             _ = try await api.call("POST", "\(Sample.clusters)?fieldManager=lodestone", Shop.cluster(name, more))
         }
-        #expect(try await !api.store.get(EtcdCluster.self, named: "orders").metadata.isApplied)
+        #expect(try await !api.store.get(EtcdCluster.self, named: "orders", in: "default").metadata.isApplied)
         let first = try await api.applySet([Shop.cluster("orders", more), Shop.cluster("users")])
         #expect(first.changes == ["EtcdCluster default/users configured"])
-        #expect(try await api.store.get(EtcdCluster.self, named: "orders").metadata.isApplied)
+        #expect(try await api.store.get(EtcdCluster.self, named: "orders", in: "default").metadata.isApplied)
         try await api.applySet([Shop.cluster("orders")])
         #expect(
             try await api.store.list(EtcdCluster.self).map(\.metadata.labels) == [["app": "shop"], ["app": "shop"]])
@@ -83,7 +83,9 @@ struct SetApplyTests {
         let api = try await APIFixture()
         try await api.applySet([Shop.cluster("orders", ["metadata": ["labels": ["wave": "1"]]])])
         try await api.applySet([Shop.cluster("orders", ["spec": ["size": 5]])]) { $0.isServerSide = true }
-        #expect(try await api.store.get(EtcdCluster.self, named: "orders").metadata.labels == ["app": "shop"])
+        #expect(
+            try await api.store.get(EtcdCluster.self, named: "orders", in: "default").metadata.labels == ["app": "shop"]
+        )
         let other = [Shop.cluster("orders", ["spec": ["size": 7]])]
         let refused = try await api.applySet(other) { ($0.isServerSide, $0.manager) = (true, "other") }
         #expect(refused.problems.map(\.path) == ["spec.size"] && refused.problems.map(\.isConflict) == [true])

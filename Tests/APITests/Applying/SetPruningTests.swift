@@ -45,7 +45,7 @@ struct SetPruningTests {
         try await api.applySet([Shop.secret("narrow", ["metadata": ["labels": ["tier": "data"]]])]) {
             $0.prune = ["app": "shop", "tier": "data"]
         }
-        let owner = OwnerReference(to: try await api.store.get(Secret.self, named: "person"))
+        let owner = OwnerReference(to: try await api.store.get(Secret.self, named: "person", in: "default"))
         try await api.applySet([Shop.secret("owned", ["metadata": ["ownerReferences": [owner.encoded]]])])
         try await api.applySet([Shop.secret("earlier")])
         let plan = try await api.pruneSet([Shop.cluster("orders")])
