@@ -19,7 +19,7 @@ struct ManifestWarningTests {
     @Test("Only a write that an apply would undo is warned of, and not the apply itself")
     func cluster() async throws {
         let api = try await APIFixture()
-        let manifest = Sample.cluster("a", ["metadata": ["labels": ["team": "x"]]])
+        let manifest = Sample.cluster("a", ["metadata": ["labels": ["team": "x", "tier": "y"]]])
         _ = try await api.call("POST", Sample.clusters, Self.applied(manifest))
         _ = try await api.call("POST", Sample.clusters, Sample.cluster("plain"))
         let cases: [(path: String, patch: Value, step: String?)] = [
