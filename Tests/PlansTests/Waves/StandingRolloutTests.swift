@@ -205,7 +205,7 @@ import Testing
     func validation() {
         var rollout = Bench().rollout
         (rollout.spec.approved, rollout.spec.aborted, rollout.spec.revert) = (["rest"], true, true)
-        #expect(rollout.validate().map(\.path) == ["spec.aborted", "spec.revert", "spec.approved[0]"])
+        #expect(rollout.validate().map(\.path.description) == ["spec.aborted", "spec.revert", "spec.approved[0]"])
     }
 
     @Test("Members that wait get no version and no flag, but the quota that they lack")
