@@ -32,7 +32,7 @@ def secret(name: str, data: Iterable[tuple[str, str]], labels: Iterable[tuple[st
 
 
 def cluster(name: str, edition: str) -> str:
-    """A cluster without work, so that the controller's passes do not take the time of the commands."""
+    """A cluster without members and backups, whose work would take the time of the commands."""
     return (f"apiVersion: lodestone.dev/v1alpha1\nkind: EtcdCluster\nmetadata:\n  name: {name}\n"
             f"  labels: {{edition: {edition}}}\nspec:\n  provider: Imported\n  endpoints: ['http://127.0.0.1:1']\n"
             "  paused: true\n  backup: {enabled: false}\n"

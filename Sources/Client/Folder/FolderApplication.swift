@@ -88,7 +88,7 @@ struct FolderApplication {
         if !session.givenOptions.contains("request-timeout") {
             // The size of the set does not show how many records are pruned.
             let extra: Duration =
-                .milliseconds(50 * request.manifests.count) + .seconds(bytes >> 18 + (request.prune.isEmpty ? 0 : 120))
+                .milliseconds(250 * request.manifests.count) + .seconds(bytes >> 18 + (request.prune.isEmpty ? 0 : 120))
             client = client.waiting(upTo: connectionOptions.requestTimeout + extra)
         }
         do {
