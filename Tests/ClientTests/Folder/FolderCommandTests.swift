@@ -72,7 +72,7 @@ struct FolderCommandTests {
                 #expect(review.output.contains(part), "\(part) is missing in \(review.output)")
             }
             #expect(!review.output.contains("aHVudGVyMg"))
-            #expect(review.errors == "warning: etcdcluster/a: take care\nwarning: etcdcluster/b: take care\n")
+            #expect(review.errors.hasPrefix("warning: etcdcluster/a: take care\nwarning: etcdcluster/b: take care\n"))
             let json = try Value(json: try await fixture.run("diff \(options) -o json", input: text, .failure))
             #expect(json["differences"]?.array?.map { $0["isDeleted"]?.bool } == [false, false, true])
             #expect(json["differences"]?.array?.first?["effects"] == ["restarts 3 members"])

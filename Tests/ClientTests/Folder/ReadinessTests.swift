@@ -43,9 +43,10 @@ struct ReadinessTests {
     private func state(_ row: [String], generation: Int) throws -> String {
         let kind = try #require(RegisteredKind.named(row[0])).kind
         let ready = row[2].split(separator: " ")
+        let required = ["eb": "clusterRef: {name: a}, ", "em": "sourceRef: {name: a}, destinationRef: {name: b}, "]
         let text = """
             metadata: {name: x, generation: \(generation)}
-            spec: {\(row[1])}
+            spec: {\(required[row[0]] ?? "")\(row[1])}
             status: {conditions: [{type: Ready, status: "\(ready[0])", reason: \(ready[1]), observedGeneration: 2}], \(row[3])}
             """
         return switch try Readiness(of: try YAML.documents(Array(text.utf8))[0], kind) {

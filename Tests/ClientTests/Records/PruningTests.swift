@@ -38,7 +38,7 @@ struct PruningTests {
                 Self.namespace + Self.cluster("a") + Self.cluster("b") + Self.cluster("c")
                 + Self.cluster("d", namespace: "team")
             #expect(!(try await fixture.run(apply, input: all)).contains("pruned"))
-            // Labelled alike: by another program, by another application, in a namespace that is not spoken of.
+            // Labelled alike: by another program, and by another application.
             _ = try await fixture.run(
                 "apply -f - --server-side --field-manager other", input: Self.cluster("others"))
             _ = try await fixture.run("apply -f -" + way, input: Self.cluster("else", labels: "app: other"))
@@ -50,18 +50,14 @@ struct PruningTests {
 
             let less = Self.cluster("a")
             let dry = try await fixture.run(apply + " --dry-run", input: less)
-            #expect(dry.hasSuffix("etcdcluster/b pruned (dry run)\n"), "\(dry)")
+            let pruned = ["etcdcluster/b", "etcdcluster/d", "namespace/team"]
+            #expect(dry.hasSuffix(pruned.map { "\($0) pruned (dry run)\n" }.joined()), "\(dry)")
             #expect(try await fixture.store.list(EtcdCluster.self).count == 6)
             let done = try await fixture.run(apply, input: less)
-            #expect(done == "etcdcluster/a unchanged\netcdcluster/b pruned\n")
+            #expect(done == "etcdcluster/a unchanged\n" + pruned.map { "\($0) pruned\n" }.joined())
             #expect(
-                try await fixture.store.list(EtcdCluster.self).map(\.metadata.name) == [
-                    "a", "c", "else", "others", "d",
-                ])
-            // With its namespace, though the manifest of the namespace is gone.
-            let elsewhere = try await fixture.run(apply, input: Self.cluster("e", namespace: "team"))
-            #expect(elsewhere == "etcdcluster/e created\netcdcluster/d pruned\n")
-            #expect(try await fixture.store.find(Namespace.self, named: "team") != nil)
+                try await fixture.store.list(EtcdCluster.self).map(\.metadata.name) == ["a", "c", "else", "others"])
+            #expect(try await fixture.store.find(Namespace.self, named: "team") == nil)
         }
     }
 
