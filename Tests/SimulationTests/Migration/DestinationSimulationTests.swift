@@ -23,6 +23,8 @@ import Testing
             story.beginFaults()
             switch end {
             case .cutOver:
+                for _ in 0..<life.draw(0...5) { story.tick() }
+                story.controller.kill()
                 story.settle()
                 life.require(story.phase == .completed, .converges, story.migration?.status.message ?? "")
             case .cancellation, .deletion: abandon(story, byDeletion: end == .deletion)
