@@ -37,7 +37,7 @@ package struct AutopilotFacts {
     var isInRollout: Bool {
         rollouts.contains { rollout in
             [.progressing, .soaking, .reverting].contains(rollout.status.phase)
-                && rollout.status.clusters.contains { $0.uid == evidence.cluster.metadata.uid }
+                && rollout.status.clusters.contains { $0.uid == evidence.cluster.metadata.uid.prefix(8) }
         }
     }
 }

@@ -17,7 +17,7 @@ struct AutopilotStepTests {
 
         init() {
             cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
-            (cluster.metadata.uid, cluster.metadata.generation, cluster.status.observedGeneration) = ("uid", 1, 1)
+            (cluster.metadata.uid, cluster.metadata.generation, cluster.status.observedGeneration) = ("0f8fad5b-d9cb-469f-a165-70867728950e", 1, 1)
             (cluster.metadata.finalizers, cluster.status.incarnation) = ([EtcdCluster.finalizer], "first")
             (cluster.spec.version, cluster.spec.size, cluster.status.phase) = ("3.5.30", 3, .running)
             cluster.spec.resources = ClusterResources(cpu: nil, memory: .gibibytes(1))
@@ -173,7 +173,7 @@ struct AutopilotStepTests {
 
     private static var rollout: EtcdRollout {
         var (rollout, wave, cluster) = (EtcdRollout(), WaveStatus(), WaveCluster())
-        cluster.uid = "uid"
+        cluster.uid = "0f8fad5b"
         wave.clusters = [cluster]
         (rollout.status.phase, rollout.status.waves) = (.soaking, [wave])
         return rollout
