@@ -16,10 +16,12 @@ extension RecordAdmission {
                 _ = try await store.get(id)
             } catch {
                 guard case .notFound = error else { throw error }
+                // In a set, the record may be one that has left the folder.
+                let step: String = ProposedSet.current == nil ? "create it first" : "add its manifest, or keep it"
                 problems.append(
                     FieldProblem(
                         FieldPath(stringLiteral: field).appending("name"), .missing,
-                        "\(kind.name) \"\(name)\" does not exist in namespace \"\(namespace)\"; create it first"))
+                        "\(kind.name) \"\(name)\" does not exist in namespace \"\(namespace)\"; \(step)"))
             }
         }
         return problems

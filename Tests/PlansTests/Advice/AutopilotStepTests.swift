@@ -17,7 +17,9 @@ struct AutopilotStepTests {
 
         init() {
             cluster.metadata = ObjectMeta(name: "orders", namespace: "default")
-            (cluster.metadata.uid, cluster.metadata.generation, cluster.status.observedGeneration) = ("0f8fad5b-d9cb-469f-a165-70867728950e", 1, 1)
+            (cluster.metadata.uid, cluster.metadata.generation, cluster.status.observedGeneration) = (
+                "0f8fad5b-d9cb-469f-a165-70867728950e", 1, 1
+            )
             (cluster.metadata.finalizers, cluster.status.incarnation) = ([EtcdCluster.finalizer], "first")
             (cluster.spec.version, cluster.spec.size, cluster.status.phase) = ("3.5.30", 3, .running)
             cluster.spec.resources = ClusterResources(cpu: nil, memory: .gibibytes(1))
