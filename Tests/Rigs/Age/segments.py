@@ -1,4 +1,4 @@
-"""Writes compressed and encrypted segments as docs/backup-format.md describes them, far faster than a recorder."""
+"""Writes compressed, encrypted segments as in docs/developers/stored-formats.md, far faster than a recorder."""
 import base64
 import ctypes
 import ctypes.util

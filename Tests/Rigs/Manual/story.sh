@@ -101,7 +101,7 @@ after_backups_change_the_key() {
 after_backups_set_up_backups() { compgen -G '/var/backups/etcd/default/prod/*/*-before-upgrade-*/snapshot.db.zst.sealed'; }
 
 # A namespace is created and deleted, and a key is overwritten. The time of the examples lies in between.
-before_restore_find_what_changed() {
+before_restore_keys_find_what_changed() {
     put_object namespaces/shop Namespace '"name":"shop"'
     put_object configmaps/shop/prices ConfigMap '"name":"prices","namespace":"shop"'
     prod put /app/limits good
@@ -113,30 +113,30 @@ before_restore_find_what_changed() {
     eventually shows wrong lodestone value prod /app/limits --at-revision "$(revision)"
 }
 
-after_restore_restore_keys() { shows '"prices"' prod get /registry/configmaps/shop/prices; }
+after_restore_keys_restore_keys() { shows '"prices"' prod get /registry/configmaps/shop/prices; }
 
-after_restore_overwrite_keys() { shows good prod get /app/limits; }
+after_restore_keys_overwrite_keys() { shows good prod get /app/limits; }
 
-after_restore_undo_a_restore_of_keys() { shows '"Version" : 4' prod get /app/limits -w fields; }
+after_restore_keys_undo_a_restore_of_keys() { shows '"Version" : 4' prod get /app/limits -w fields; }
 
-after_restore_print_manifests_instead() { shows 'name: prices' cat shop.yaml; }
+after_restore_keys_print_manifests_instead() { shows 'name: prices' cat shop.yaml; }
 
 # The example has the backups of one incarnation, so the former one is hidden meanwhile.
-before_restore_without_a_controller() {
+before_restore_cluster_without_a_controller() {
     former=$(compgen -G '/var/backups/etcd/default/prod/*/*-before-upgrade-*')
     mount -t tmpfs none "${former%/*}"
 }
 
-after_restore_without_a_controller() { umount "${former%/*}"; }
+after_restore_cluster_without_a_controller() { umount "${former%/*}"; }
 
 # The members of prod are restored now.
-before_restore_restore_into_a_new_cluster() {
+before_restore_cluster_restore_into_a_new_cluster() {
     shows good prod get /app/limits
     [ "$(revision)" -gt 1000000000 ]
     shows verified lodestone snapshot verify snapshot.db
 }
 
-after_restore_restore_into_a_new_cluster() {
+after_restore_cluster_restore_into_a_new_cluster() {
     eventually shows good lodestone value prod2 /app/limits
     lodestone delete ec prod2 --unprotect
 }
