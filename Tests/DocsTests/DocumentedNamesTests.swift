@@ -49,7 +49,7 @@ struct DocumentedNamesTests {
             targets.formUnion(file.text.matches(of: /<a id="([a-z]+)">/).map { "\(file.name)#\($0.1)" })
         }
         for file in docs {
-            for link in file.text.matches(of: /\]\((?:[a-z.]+\/)?([A-Za-z.-]*)#([a-z0-9-]+)\)/) {
+            for link in file.text.matches(of: /\]\((?:[a-z.]+\/)*([A-Za-z.-]*)#([a-z0-9-]+)\)/) {
                 let target = "\(link.1.isEmpty ? file.name : link.1)#\(link.2)"
                 let exists = targets.contains(target)
                 #expect(exists, "\(file.path) links to \(target)")
@@ -60,7 +60,7 @@ struct DocumentedNamesTests {
     @Test("Pages that the code names exist")
     func pages() async throws {
         let places = ["Sources", "Tests", "Makefile", "manifests", "packaging", "scripts"]
-        let pages = try await ProjectFiles.matches(of: "docs/[a-z-]+[.]md", below: places)
+        let pages = try await ProjectFiles.matches(of: "docs/([a-z]+/)?[a-z-]+[.]md", below: places)
         #expect(pages.count > 5)
         #expect(pages.filter { access("\(Project.root)/\($0)", F_OK) != 0 } == [])
     }

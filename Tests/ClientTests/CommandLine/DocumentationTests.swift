@@ -6,7 +6,10 @@ import Testing
 struct DocumentationTests {
     @Test("Every command line in the docs and in the help is valid")
     func commandLines() throws {
-        let pages = ["README.md"] + directoryEntries("\(Project.root)/docs").map { "docs/\($0)" }.filter(Self.isWritten)
+        let files: [String] = ["docs", "docs/developers"].flatMap { folder in
+            directoryEntries("\(Project.root)/\(folder)").map { "\(folder)/\($0)" }
+        }
+        let pages = ["README.md"] + files.filter(Self.isWritten)
         var lines = Program.clientCommands.flatMap { command in command.examples.map { (command.name, $0.line) } }
         for page in pages {
             var isCode = false
