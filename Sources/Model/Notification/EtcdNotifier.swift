@@ -152,7 +152,7 @@ public struct EtcdNotifierSpec: Structure {
         Field(
             "sendResolved", \.sendResolved,
             "Whether the end of a problem is sent too. An Alertmanager and PagerDuty always get it."),
-        Field("silences", \.silences, "Times without messages, for all or some clusters.", .atMost(1000)),
+        Field("silences", \.silences, "Times without messages, for all or some clusters.", .atMost(1000), .decision),
         Field("suspend", \.suspend, "Whether no messages are sent."),
     ]
 

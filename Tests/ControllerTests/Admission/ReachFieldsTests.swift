@@ -73,7 +73,7 @@ struct ReachFieldsTests {
         spec.verification: interval kubernetesPrefix accept[]
         """,
         "EtcdGateway": """
-        spec: clusterRef.name replicas routing hold.maxWait hold.maxBytes advertisedURLs[]
+        spec: clusterRef.name replicas routing hold.maxWait hold.maxBytes advertisedURLs[] deletionProtection
         spec.analysis: prefixDepth slow large coldAfter
         spec.analysis.growth: factor requestsPerSecond bytesPerSecond learnFor
         spec.resources: cpu memory
