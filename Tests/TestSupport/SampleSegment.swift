@@ -2,7 +2,7 @@ package import Archive
 import Crypto
 import Etcd
 
-/// A segment of a change log, written as docs/backup-format.md describes it.
+/// A segment of a change log, written as docs/developers/stored-formats.md describes it.
 ///
 /// Each revision is one write, which was received one second after the former one.
 package struct SampleSegment: Sendable {

@@ -1,7 +1,7 @@
 /// The unencrypted header of an encrypted stream: the name of its key, and the identity of its content.
 ///
 /// The authentication tag of every segment covers the header. Changes of the header, and segments from another stream,
-/// are therefore detected. docs/backup-format.md describes the layout.
+/// are therefore detected. docs/developers/stored-formats.md describes the layout.
 public struct SealedHeader: Sendable, Equatable {
     /// The name of the key.
     ///

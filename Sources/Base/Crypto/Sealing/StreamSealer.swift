@@ -4,7 +4,7 @@
 ///
 /// This is the STREAM construction (Hoang, Reyhanitabar, Rogaway, Vizár 2015) with AES-256-GCM. Each stream has its own
 /// key, derived from the secret key and a random salt. The nonces are the segment numbers, so they never repeat for a
-/// key. The sealer uses the memory of two segments. docs/backup-format.md describes the layout.
+/// key. The sealer uses the memory of two segments. docs/developers/stored-formats.md describes the layout.
 public final class StreamSealer {
     /// The default length of the message in a segment in bytes.
     public static let segmentSize = 1 << 20

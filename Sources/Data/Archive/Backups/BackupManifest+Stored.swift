@@ -29,7 +29,7 @@ extension BackupManifest {
 
     /// The encryption of a stored object.
     public struct Encryption: Structure {
-        /// The cipher and the format; see docs/backup-format.md.
+        /// The cipher and the format; see docs/developers/stored-formats.md.
         public var algorithm = Self.sealedStream
         /// The name of the key, never the key itself.
         public var keyID = ""

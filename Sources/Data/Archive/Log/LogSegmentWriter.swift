@@ -6,7 +6,7 @@ public import Model
 /// leases.
 ///
 /// The bytes are a line with the name of the format, protobuf messages, and the SHA-256 of all bytes before it. See
-/// docs/backup-format.md.
+/// docs/developers/stored-formats.md.
 public struct LogSegmentWriter: Sendable {
     /// Marks a change that was read from etcd's history, and so has no true time.
     public struct CatchUp: Sendable {

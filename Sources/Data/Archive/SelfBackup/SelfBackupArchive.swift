@@ -7,7 +7,7 @@ import Threads
 /// All functions throw `ArchiveError`.
 ///
 /// A backup is one compressed and encrypted object, so it is whole or missing: a ``SelfBackupHeader`` on one line, and
-/// then the database with the records. See docs/backup-format.md.
+/// then the database with the records. See docs/developers/stored-formats.md.
 package struct SelfBackupArchive: Sendable {
     /// The first name of all keys; no namespace can have it.
     static let root: String = "_controller"

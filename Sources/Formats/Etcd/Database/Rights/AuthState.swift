@@ -122,7 +122,7 @@ public struct AuthState: Sendable, Equatable {
 }
 
 extension AuthState {
-    /// The state as a protobuf message in base64; see docs/backup-format.md.
+    /// The state as a protobuf message in base64; see docs/developers/stored-formats.md.
     package var text: String {
         var writer: ProtobufWriter = ProtobufWriter()
         writer.uint64(1, version.revision)
