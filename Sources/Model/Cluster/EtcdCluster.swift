@@ -145,6 +145,7 @@ public struct EtcdClusterSpec: Structure {
     /// What a new cluster does with stored backups of its name; nil waits beside those of another controller.
     public var bootstrap: BootstrapPolicy?
     public var inspections = InspectionSwitches()
+    public var acceptedFindings: [FindingAcceptance] = []
     /// The longest time for which one call of Lodestone may hold up a member; `HoldRule.standardLimit` if not given.
     public var holdLimit: Duration?
     /// Whether damaged members are replaced without a request; Local only.
@@ -236,6 +237,11 @@ public struct EtcdClusterSpec: Structure {
                 + "backups in the controller's own directory, the change log and a daily trial restore.",
             .protects(safe: [:], ifLocal: true)),
         Field("inspections", \.inspections, "The inspections of the cluster, with their intervals and thresholds."),
+        Field(
+            "acceptedFindings", \.acceptedFindings,
+            "Findings that stay in the report, but do not count for the state, notifiers and alerts. Each counts again "
+                + "after its end, or if it gets worse than status.acceptedFindings. Repairs and guards ignore this.",
+            .atMost(32), .keyed(by: "code")),
         Field(
             "holdLimit", \.holdLimit,
             "The longest time for which one call of Lodestone may hold up the clients of a member; 100ms if not "
@@ -366,6 +372,7 @@ public struct EtcdClusterSpec: Structure {
         problems += ClusterTuning.problems(of: self, at: path)
         problems += learners?.validate(in: self, at: path.appending("learners")) ?? []
         problems += poolProblems(at: path)
+        problems += FindingAcceptance.problems(of: acceptedFindings, at: path.appending("acceptedFindings"))
         problems += auth?.validate(at: path.appending("auth")) ?? []
         problems += backup?.validate(at: path.appending("backup")) ?? []
         problems += restore?.validate(at: path.appending("restore")) ?? []

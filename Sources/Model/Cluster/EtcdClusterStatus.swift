@@ -82,6 +82,7 @@ public struct EtcdClusterStatus: Structure {
     package var markedIncarnation: String?
     package var clearing: ClusterClearing?
     package var acceptances: [ClusterAcceptance] = []
+    public var acceptedFindings: [AcceptedExtent] = []
     package var inheritedAuthSecret: String?
     public var inspections: [InspectionSummary] = []
     public var conditions: [Condition] = []
@@ -153,6 +154,8 @@ public struct EtcdClusterStatus: Structure {
         Field("recovery", indirect: \._recovery, "The last recovery from the loss of the quorum."),
         Field("hibernation", \.hibernation, "What was stored before the members were stopped for hibernation."),
         Field("acceptances", \.acceptances, "The last times that a user has accepted another cluster, oldest first."),
+        Field(
+            "acceptedFindings", \.acceptedFindings, "How bad each finding was when spec.acceptedFindings accepted it."),
         Field(
             "inheritedAuthSecret", \.inheritedAuthSecret,
             "The Secret of spec.auth that a standby has from its source; any other one is a user's choice, and stays."),

@@ -81,6 +81,8 @@ public struct Finding: Structure {
     public var members: [String] = []
     /// The members of the finding `LoadUneven` with far more goroutines or memory than the others.
     public var leakingMembers: [String] = []
+    /// The defects of etcd that the finding `VersionDefective` is about.
+    public var advisories: [String] = []
     /// The machine of the finding `HostSilent`; empty for other findings.
     public var host: String = ""
     /// The check of the checkup that found it; empty for other inspections.
@@ -134,6 +136,7 @@ public struct Finding: Structure {
         Field("severity", \.severity, "The severity: Critical, Warning or Info."),
         Field("members", \.members, "The affected members; none if the whole cluster is affected."),
         Field("leakingMembers", \.leakingMembers, "The members that may have a leak, for the code LoadUneven."),
+        Field("advisories", \.advisories, "The defects of etcd, for the code VersionDefective."),
         Field("host", \.host, "The machine that does not answer, for the code HostSilent."),
         Field("check", \.check, "The check of a Checkup that found the problem."),
         Field("message", \.message, "The problem, with figures."),

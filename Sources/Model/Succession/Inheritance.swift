@@ -42,6 +42,8 @@ public enum Inheritance {
             }
         ),
         ("inspections", .inherited { if $0.inspections == InspectionSwitches() { $0.inspections = $1.inspections } }),
+        // The owner has accepted the findings of one cluster.
+        ("acceptedFindings", .own),
         ("holdLimit", .inherited { $0.holdLimit = $0.holdLimit ?? $1.holdLimit }),
         ("repair", .inherited { if $0.repair == .automatic { $0.repair = $1.repair } }),
         ("rehearseUpgrades", .inherited { $0.rehearseUpgrades = $0.rehearseUpgrades ?? $1.rehearseUpgrades }),
