@@ -65,6 +65,31 @@ struct AuditTests {
         #expect(stat(path, &status) == 0 && status.st_mode & 0o777 == 0o600)
     }
 
+    @Test("A dry run is marked, whatever its verb, and a real write is not")
+    func dryRuns() async throws {
+        let audited = try await Self.fixture()
+        let (api, one) = (audited.api, "\(Sample.clusters)/demo")
+        let label: Value = ["metadata": ["labels": ["a": "b"]]]
+        let requests: [(String, String, Value, Bool)] = [
+            ("POST", "\(Sample.clusters)?dryRun=All", Sample.cluster("demo"), true),
+            ("POST", "\(Sample.clusters)?dryRun=", Sample.cluster("demo"), false),
+            ("PUT", "\(one)?dryRun=All", Sample.cluster("demo"), true),
+            ("PATCH", "\(one)?dryRun=All", label, true), ("PATCH", one, label, false),
+            ("DELETE", "\(one)?dryRun=All", [:], true), ("DELETE", one, ["dryRun": ["All"]], true),
+            ("DELETE", Sample.clusters, ["dryRun": ["All"]], true), ("DELETE", one, [:], false),
+        ]
+        for (method, path, body, isDryRun) in requests {
+            let type = method == "PATCH" ? "application/merge-patch+json" : "application/json"
+            #expect(try await api.call(method, path, body, type: type).status < 300, "\(method) \(path)")
+            #expect(try Self.lines(audited.path).last?["dryRun"]?.bool == (isDryRun ? true : nil), "\(method) \(path)")
+        }
+        for isDryRun in [true, false] {
+            try await api.pruneSet([Shop.secret("a")], isDryRun: isDryRun)
+            let line = try #require(try Self.lines(audited.path).last)
+            #expect(line["path"]?.string == ApplyRequest.path && line["dryRun"]?.bool == (isDryRun ? true : nil))
+        }
+    }
+
     @Test(
         "Refusals and reads of Secrets are always logged, other reads only at level all", arguments: AuditLevel.allCases
     )

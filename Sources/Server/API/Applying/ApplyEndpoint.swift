@@ -12,9 +12,10 @@ struct ApplyEndpoint: Sendable {
     let kinds: KindIndex
     let audit: AuditLog?
 
-    func respond(_ http: HTTPServerRequest) async throws(APIStatus) -> HTTPServerResponse {
+    func respond(_ http: HTTPServerRequest, _ entry: inout AuditEntry) async throws(APIStatus) -> HTTPServerResponse {
         guard http.method == "POST" else { throw .methodNotAllowed }
         let merge: ManifestMerge = ManifestMerge(request: try Self.request(http), records: records, rights: rights)
+        entry.isDryRun = merge.request.isDryRun
         for _ in 1...RecordEndpoint.attempts {
             guard let plan = try await attempt(merge, http) else { continue }
             return .json(bytes: plan.json(listing: "records", \.records))
@@ -164,6 +165,7 @@ struct ApplyEndpoint: Sendable {
     private func log(refusalsOf mistakes: SetMistakes, _ merge: ManifestMerge, _ http: HTTPServerRequest) async {
         let entries: [AuditEntry] = mistakes.refusals.prefix(10).map { id, isDeletion, status in
             var entry: AuditEntry = entry(isDeletion ? .delete : merge.changeVerb, id, http)
+            entry.isDryRun = merge.request.isDryRun
             entry.status = status.reason.code
             entry.reason = status.reason.rawValue
             entry.message = status.message

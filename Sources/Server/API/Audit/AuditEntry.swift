@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Model
+import Store
 import Transport
 
 /// One request in the audit log: the user, the action, the address and the result.
@@ -30,6 +31,8 @@ struct AuditEntry: Sendable {
     private(set) var isUnread = false
     /// The number of refusals from the same address that were left out before this one.
     var omitted = 0
+    /// Whether the request only asked what a write would do.
+    var isDryRun: Bool = false
 
     init(_ request: HTTPServerRequest, at time: Timestamp) {
         id = UUID().uuidString.lowercased()
@@ -85,7 +88,19 @@ struct AuditEntry: Sendable {
         return plural
     }
 
-    /// Whether the request asked for a change.
+    /// Notes a dry run of a request for records or a storage; routes that ignore the parameter `dryRun` are not marked.
+    mutating func noteDryRun(_ request: HTTPServerRequest, _ route: Route) {
+        switch route {
+        case .records where request.method == "DELETE":
+            isDryRun = (try? RecordRemoval.options(request))?.isDryRun ?? false
+        case .records where isWrite:
+            isDryRun = (try? WriteParameters(request, validation: .strict))?.isDryRun ?? false
+        case .protection(.storageTrial, _, _): isDryRun = true
+        default: break
+        }
+    }
+
+    /// Whether the request asked for a change, or for its dry run.
     var isWrite: Bool { !["GET", "HEAD", "OPTIONS"].contains(method) }
 
     /// Whether the request was refused because of its credentials, its rights or a rate limit.
@@ -114,6 +129,7 @@ struct AuditEntry: Sendable {
         note("address", address)
         note("agent", agent)
         note("verb", action?.verb ?? method.lowercased())
+        if isDryRun { members.append("dryRun", true) }
         switch action?.target {
         case .resource(let group, let plural, let subresource, let namespace, let name):
             note("group", group)

@@ -37,9 +37,11 @@ struct KeyRestoreEndpoint: Sendable {
 
     /// Responds with a plan, or with the result of the plan that the request confirms.
     func restore(
-        _ request: HTTPServerRequest, _ cluster: String, in namespace: String, of requester: Requester
+        _ request: HTTPServerRequest, _ cluster: String, in namespace: String, of requester: Requester,
+        _ entry: inout AuditEntry
     ) async throws(APIStatus) -> HTTPServerResponse {
         let order = try order(request, cluster, in: namespace, of: requester)
+        entry.isDryRun = order.request.confirm == nil
         if order.request.file != nil {
             // Backups have only values that the cluster once had, but a request can carry any value.
             let writing: AccessAttributes = AccessAttributes(

@@ -147,7 +147,7 @@ struct RecordRemoval: Sendable {
     }
 
     /// Returns the options of a deletion: those in the body, or those in the query if the body has none.
-    private static func options(_ request: HTTPServerRequest) throws(APIStatus) -> DeleteOptions {
+    static func options(_ request: HTTPServerRequest) throws(APIStatus) -> DeleteOptions {
         let body = try RequestBody.options(request)
         var options = DeleteOptions()
         options.uid = body[path: "preconditions", "uid"]?.string

@@ -171,7 +171,7 @@ package struct APIHandler: Sendable {
                 entry.requester = session.requester
                 return session.response
             }
-            return try await answer(request, route, requester: try? access.requester(of: request))
+            return try await answer(request, route, requester: try? access.requester(of: request), &entry)
         }
         let requester = try access.requester(of: request)
         entry.requester = requester
@@ -181,6 +181,7 @@ package struct APIHandler: Sendable {
         try access.limits.countRequest(of: requester.user)
         // Only authenticated users learn that a path does not exist.
         guard let route else { throw .unknownPath }
+        entry.noteDryRun(request, route)
         try request.requireSupportedCommand()
         try NodeEndpoint.confine(requester, to: route)
         if case .holders(let action)? = audience {
@@ -188,7 +189,7 @@ package struct APIHandler: Sendable {
             entry.selectors += KeyRestoreEndpoint.auditFields(of: request, isAuthorised: true)
         }
         return try await access.limits.working(for: requester.user) { () async throws(APIStatus) in
-            try await answer(request, route, requester: requester)
+            try await answer(request, route, requester: requester, &entry)
         }
     }
 
@@ -223,7 +224,7 @@ package struct APIHandler: Sendable {
     }
 
     private func answer(
-        _ request: HTTPServerRequest, _ route: Route, requester: Requester?
+        _ request: HTTPServerRequest, _ route: Route, requester: Requester?, _ entry: inout AuditEntry
     ) async throws(APIStatus) -> HTTPServerResponse {
         switch route {
         case .records(let target):
@@ -235,7 +236,7 @@ package struct APIHandler: Sendable {
                 records: records(for: requester), rights: UserRights(access: access, requester: requester),
                 kinds: kinds, audit: audit)
             return try await access.limits.applying(for: requester.user) { () async throws(APIStatus) in
-                try await endpoint.respond(request)
+                try await endpoint.respond(request, &entry)
             }
         case .snapshot(let name, let namespace):
             return try await snapshots.respond(request, name, in: namespace)
@@ -285,7 +286,7 @@ package struct APIHandler: Sendable {
         case .restore(let name, let namespace):
             guard let requester else { throw .unknownPath }
             return try await KeyRestoreEndpoint(access: access, restores: restores)
-                .restore(request, name, in: namespace, of: requester)
+                .restore(request, name, in: namespace, of: requester, &entry)
         case .manifests(let name, let namespace):
             guard let requester else { throw .unknownPath }
             return try await KeyRestoreEndpoint(access: access, restores: restores)
