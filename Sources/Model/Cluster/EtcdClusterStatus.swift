@@ -43,6 +43,7 @@ public struct EtcdClusterStatus: Structure {
     /// The etcd version; the lowest where members differ.
     public var version = ""
     public var leader = ""
+    public var electionTimes: [Timestamp] = []
     public var revision: Int64?
     public var history: ClusterHistoryStatus?
     public var doubtedMembers: [DoubtedMember] = []
@@ -101,6 +102,9 @@ public struct EtcdClusterStatus: Structure {
             "The unique ID of this incarnation of the cluster; its data directories and backups contain it."),
         Field("version", \.version, "The etcd version; the lowest where members differ."),
         Field("leader", \.leader, "The name of the leader."),
+        Field(
+            "electionTimes", \.electionTimes,
+            "When the raft term showed the last elections that Lodestone did not cause, oldest first."),
         Field("revision", \.revision, "The newest revision observed."),
         Field("history", \.history, "The highest revision seen, and whether the cluster has gone back since."),
         Field(

@@ -70,6 +70,10 @@ public struct MemberStatus: Structure {
     /// How far it is behind, if it stays a learner.
     public var lag: LearnerLag?
     public var restarts: Int64 = 0
+    public var restartSeries: RestartSeries?
+    public var processStartTime: Timestamp?
+    /// True if the member list calls it a voter, although raft gives it no vote; nil otherwise.
+    public var lacksVote: Bool?
     public var memoryKills: MemoryKills?
     /// What its machine confirms about its limits; nil if it has none, or does not run.
     public var resources: MemberResourceStatus?
@@ -141,6 +145,15 @@ public struct MemberStatus: Structure {
             "When revision, sizes and raft figures were read; only while the member does not answer."),
         Field("lag", \.lag, "How far a member of spec.learners is behind the voting members."),
         Field("restarts", \.restarts, "How many times the process was restarted after it ended unexpectedly."),
+        Field(
+            "restartSeries", \.restartSeries,
+            "The last restarts that Lodestone did not plan, each less than an hour after the one before."),
+        Field(
+            "processStartTime", \.processStartTime,
+            "When the process of an Imported member started, by its metrics and its own clock."),
+        Field(
+            "lacksVote", \.lacksVote,
+            "True if the member is listed as a voter, but its metrics have shown that it is a learner."),
         Field("memoryKills", \.memoryKills, "How often the kernel has killed the process for lack of memory."),
         Field("resources", \.resources, "What the machine confirms about the limits of the running process."),
         Field("startTime", \.startTime, "When the process was last started, if Lodestone runs the member."),

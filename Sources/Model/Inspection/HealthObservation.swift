@@ -118,6 +118,10 @@ public struct MemberHealth: Sendable, Equatable {
     public var acceptsOnlyTLS: Bool = false
     /// How many connections the member has ended so far; each restart ends one.
     public var lostConnections = 0
+    /// When its process started, by its own clock; nil if that is unknown, or if Lodestone runs the member.
+    public var processStart: Timestamp?
+    /// Whether its metrics call it a learner, although it serves as a voter.
+    public var isLearnerByMetrics: Bool = false
     /// The newest count of its keys, which an earlier probe can have made; nil if there is none.
     public var keyCount: KeyCount?
     /// The URLs at which the other members reach it; none if they are unknown.
@@ -138,6 +142,15 @@ public struct MemberHealth: Sendable, Equatable {
 
     /// Whether a linearizable read succeeded; for a learner, a read of its own store.
     public var isServing: Bool { (isLearner ? serializableRead : linearizableRead).answer != nil }
+
+    /// Whether it is listed as a voter, although raft gives it no vote.
+    ///
+    /// etcd lists a learner as a voter after a change of its peer URL (etcd-io/etcd#21694). A restart can reset the metric
+    /// that shows this, but gives no vote, so the stored status counts too. Only a voter can lead.
+    package func lacksVote(in stored: EtcdClusterStatus?) -> Bool {
+        guard !isLearner, let id, status.answer?.answer.leader != id else { return false }
+        return isLearnerByMetrics || stored?.members.contains { $0.lacksVote == true && $0.knownID == id } ?? false
+    }
 
     /// Creates a member without results of probes.
     public init(name: String, id: MemberID?, endpoint: String, isLearner: Bool) {

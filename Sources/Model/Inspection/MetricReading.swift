@@ -65,6 +65,11 @@ public struct MetricReading: Sendable, Equatable {
         switch selection.series[place].name {
         case MetricSeries.quota.name: values[place] = Double(MemberNumbers.quota(sum.whole))
         case "process_max_fds" where sum >= 0: values[place] = min(sum, Double(MemberNumbers.largestAmount))
+        // etcd changes these gauges without a lock, and some versions subtract twice.
+        case "etcd_debugging_mvcc_watcher_total" where sum < 0 && sum.isFinite,
+            "etcd_debugging_mvcc_slow_watcher_total" where sum < 0 && sum.isFinite,
+            "etcd_debugging_mvcc_pending_events_total" where sum < 0 && sum.isFinite:
+            values[place] = 0
         // A revision of -1 means that there is none.
         case _ where sum >= -1 && sum < Double(MemberNumbers.largestRevision): values[place] = sum
         case let name: impossibleSeries = name
