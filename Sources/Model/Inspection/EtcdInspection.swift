@@ -111,7 +111,7 @@ public struct EtcdInspectionStatus: Structure {
     public var evidence: [MemberEvidence] = []
     /// What the result is about; nil for a health inspection, and before the first probe.
     @Indirect public var subject: InspectionSubject?
-    /// Earlier verdicts, newest first; consecutive runs with the same verdict are one entry.
+    /// Counts the last runs by their verdicts, newest first; what the runs found is in the journal.
     public var history: [InspectionHistoryEntry] = []
     public var conditions: [Condition] = []
 
@@ -139,7 +139,7 @@ public struct EtcdInspectionStatus: Structure {
                 + "Unknown until the next run."),
         Field(
             "history", \.history,
-            "Earlier verdicts, newest first; consecutive runs with the same verdict are one entry."),
+            "Earlier verdicts, newest first; consecutive runs with the same verdict and severity are one entry."),
         Field("conditions", \.conditions, "The conditions of the inspection.", .keyed(by: "type")),
     ]
 }
@@ -174,9 +174,11 @@ public struct InspectionHistoryEntry: Structure {
 extension [InspectionHistoryEntry] {
     /// Adds the verdict of a run: to the newest entry if it is the same, else as a new first entry.
     ///
-    /// Keeps at most `limit` entries.
-    public mutating func record(_ verdict: Verdict, _ message: String, at time: Timestamp, limit: Int) {
-        if let first, first.verdict == verdict {
+    /// Keeps at most `limit` entries. Another severity begins an entry too, so that no message replaces a worse one.
+    public mutating func record(
+        _ verdict: Verdict, _ message: String, at time: Timestamp, limit: Int, hasOtherSeverity: Bool = false
+    ) {
+        if let first, first.verdict == verdict, !hasOtherSeverity {
             self[0].until = time.wholeSeconds
             self[0].runs += 1
             self[0].message = message

@@ -247,6 +247,8 @@ package enum InspectionStep: TimedStage {
         let (generation, limit) = (step.record.metadata.generation, step.record.spec.historyLimit)
         var judgement = found.keepingVerdict(of: step.record.status.evidence, step.record.status.findings)
         judgement.name(step.record.status.evidence.differences)
+        let wasCritical: Bool = step.record.status.findings.contains { $0.severity == .critical }
+        let isCritical: Bool = judgement.findings.contains { $0.severity == .critical }
         step.record.status.verdict = judgement.verdict
         step.record.status.message = judgement.message
         step.record.status.membersStarting = judgement.isStarting ? true : nil
@@ -255,7 +257,8 @@ package enum InspectionStep: TimedStage {
         step.record.status.checks = judgement.checks
         step.record.status.lastRunTime = now.wholeSeconds
         step.record.status.observedGeneration = generation
-        step.record.status.history.record(judgement.verdict, judgement.message, at: now, limit: limit)
+        step.record.status.history.record(
+            judgement.verdict, judgement.message, at: now, limit: limit, hasOtherSeverity: isCritical != wasCritical)
         let status: ConditionStatus =
             switch judgement.verdict.severity {
             case nil: .true

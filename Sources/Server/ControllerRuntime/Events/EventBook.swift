@@ -82,7 +82,7 @@ struct EventBook {
             topicLimit = max(1024, recent.count * 2)
         }
         defer { pending = [:] }
-        return pending.map { ($0.key, $0.value) }.sorted { $0.1.first < $1.1.first }
+        return pending.map { ($0.key, $0.value) }.sorted { $0.1.last < $1.1.last }
     }
 }
 

@@ -149,8 +149,9 @@ public actor EventRecorder: Component {
         // A commit with thousands of events would keep passes waiting, and send all watches to the file.
         for start in stride(from: 0, to: entries.count, by: 256) {
             await withDiscardingTaskGroup { group in
-                for (key, entry) in entries[start...].prefix(256) {
-                    group.addTask { await self.write(entry, key) }
+                // Times are whole seconds, so the versions of a record's events must show their order.
+                for own in Dictionary(grouping: entries[start...].prefix(256), by: \.key.uid).values {
+                    group.addTask { for (key, entry) in own { await self.write(entry, key) } }
                 }
             }
         }
