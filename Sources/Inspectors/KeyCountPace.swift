@@ -7,7 +7,9 @@ package struct KeyCountPace: Sendable, Equatable {
     package enum Way: Equatable, Sendable {
         /// A Range that only counts, at this revision.
         case range(Int64)
-        /// The metric `etcd_debugging_mvcc_keys_total`, which takes no lock.
+        /// The metric `etcd_debugging_mvcc_keys_total`, which takes no lock, but is not exact.
+        ///
+        /// It also counts the record without a key that `etcdutl snapshot restore --bump-revision` leaves.
         case gauge
     }
 
@@ -21,6 +23,8 @@ package struct KeyCountPace: Sendable, Equatable {
     /// The revision and the bytes in use just before the count.
     private var revisionBefore: Int64?
     private var bytesBefore: Int64 = 0
+    /// The member's revision at the last Range; the gauge answers for one that is refused.
+    private var rangeRevision: Int64?
 
     package init() {}
 
@@ -37,17 +41,19 @@ package struct KeyCountPace: Sendable, Equatable {
     {
         let (isIdle, pause): (Bool, Duration) = (status.revision == lastRevision, now - (lastProbe ?? now))
         (lastRevision, lastProbe) = (status.revision, now)
-        // Without a write since before the gauge was read, its number is exact too.
-        if let known = count, status.revision == known.revision ?? revisionBefore {
-            count = KeyCount(known.keys, at: status.revision, time: now)
-            return nil
-        }
         let isSmall: Bool = hasFewKeys(status, holdLimit: holdLimit)
+        if let known = count, status.revision == known.revision ?? revisionBefore {
+            count?.time = now
+            guard known.revision == nil, isSmall, rangeRevision != status.revision else { return nil }
+            rangeRevision = status.revision
+            return .range(status.revision)
+        }
         let isDue: Bool = lastAttempt.map { now < $0 || now - $0 + pause > Self.interval } ?? true
         // After the last write, one more count lasts until the next one.
         let hasSettled: Bool =
             isIdle && isSmall && count.map { $0.revision != nil && $0.time >= lastAttempt ?? now } ?? false
         guard isDue || hasSettled else { return nil }
+        if isSmall { rangeRevision = status.revision }
         return isSmall ? .range(isIdle ? status.revision : common ?? status.revision) : .gauge
     }
 

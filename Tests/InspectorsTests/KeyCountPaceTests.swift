@@ -48,9 +48,11 @@ struct KeyCountPaceTests {
         #expect(way == expected)
     }
 
-    @Test("The gauge has a revision only if no write came between two probes")
+    @Test("The gauge is never exact: an idle member with few keys gets one Range after it")
     func gauge() {
-        #expect(probe([5, 5], keys: 9, bytes: 1 << 30).count == KeyCount(9, at: 5, time: start + .seconds(10)))
+        let (few, many) = (probe([5, 5, 5], keys: 9, bytes: 1 << 30), probe([5, 5, 5], keys: 30_000, bytes: 1 << 30))
+        #expect(few.ways == "gr." && few.count == KeyCount(9, at: 5, time: start + .seconds(20)))
+        #expect(many.ways == "g.." && many.count == KeyCount(30_000, at: nil, time: start + .seconds(20)))
         #expect(probe([5, 6], keys: 9, bytes: 1 << 30).count == KeyCount(9, at: nil, time: start))
     }
 }

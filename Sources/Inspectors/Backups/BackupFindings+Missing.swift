@@ -21,21 +21,39 @@ extension BackupFindings {
                 + "restored", remedy: remedy, since: cluster.metadata.creationTimestamp)
     }
 
-    /// How old the newest backup may be while a person has suspended the backups.
+    /// How old the newest backup may be while a person has suspended the backups, even if nothing would be lost.
     private static let grace: Duration = .seconds(86_400)
 
     /// The finding, unless the owner has declined backups.
-    var endedBackups: Finding? {
+    func endedBackups(losing loss: PossibleLoss) -> Finding? {
         guard !isScheduled, let age, !cluster.isDrill, !cluster.status.isFollowing,
             cluster.metadata.deletionTimestamp == nil, !cluster.declinesBackups
         else { return nil }
         let isSuspended: Bool = cluster.spec.backup != nil
         let cause: String = isSuspended ? "spec.backup.suspend is true" : "spec.backup is not set"
         return Finding(
-            .backupsEnded, isSuspended && age <= Self.grace ? .info : .warning,
+            .backupsEnded, isSuspended && age <= Self.grace && !exceedsSchedule(loss) ? .info : .warning,
             "no backups are made and no changes are stored, because \(cause); the newest backup is "
-                + "\(age.ageText) old",
+                + "\(age.ageText) old, and the cluster would lose \(loss.text(at: now))",
             remedy: cluster.scheduleRemedy)
+    }
+
+    /// Whether the loss is above what the policy would allow if it were not suspended.
+    private func exceedsSchedule(_ loss: PossibleLoss) -> Bool {
+        guard loss.extent != .nothing, let policy = cluster.spec.backup else { return false }
+        guard let end = loss.keptUntil else { return true }
+        return policy.log.map { now - end > $0.longestLag } ?? policy.missesBackup(after: end, at: now)
+    }
+}
+
+extension BackupPolicy {
+    /// The time for a backup that is still running: half an interval (5 minutes with a cron schedule), or a minute.
+    var grace: Duration { max((interval ?? .seconds(600)) / 2, .seconds(60)) }
+
+    /// Whether the backup that follows one of a given time is late.
+    func missesBackup(after last: Timestamp, at now: Timestamp) -> Bool {
+        let due: Timestamp? = interval.map { last + $0 } ?? schedule.flatMap { try? CronLine($0) }?.next(after: last)
+        return due.map { now > $0 + jitter + grace } ?? false
     }
 }
 

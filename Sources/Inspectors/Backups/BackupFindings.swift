@@ -36,7 +36,6 @@ package struct BackupFindings {
         all += NodeFindings(cluster: cluster, now: now).all(newest: newest.name, among: backups)
         all += [doubtFinding, failureFinding, UnsharedBackups(of: cluster)?.finding].compactMap(\.self)
         all += [refusedDeletions, sharedFolder, hiddenBackups].compactMap(\.self) + PlainBackups.findings(of: cluster)
-        if let endedBackups { all.append(endedBackups) }
         return all + CopyFindings.findings(about: cluster.backupCopies, of: cluster.metadata, at: now) + maps.all
     }
 
@@ -44,22 +43,21 @@ package struct BackupFindings {
         backup.status.completionTime ?? backup.metadata.creationTimestamp ?? Timestamp(secondsSinceEpoch: 0)
     }
 
-    /// Whether the next backup is late by half an interval (5 minutes with a cron schedule), but at least one minute.
+    /// Whether the next backup is late by more than the grace of its policy.
     ///
-    /// The delay leaves time for a backup that is still running. A cluster that does not serve yet, such as the
-    /// destination of a migration, misses no backup.
+    /// A cluster that does not serve yet, such as the destination of a migration, misses no backup.
     package var isOverdue: Bool {
         guard isScheduled, let policy = cluster.spec.backup, !cluster.status.isFollowing,
             ![.pending, .creating, .restoring].contains(cluster.status.phase)
         else { return false }
-        let grace = max((policy.interval ?? .seconds(600)) / 2, .seconds(60))
         if policy.log == nil, excessLoss != nil { return true }
-        if let next = cluster.status.backup?.nextTime { return now > next + grace }
-        guard let interval = policy.interval, let start = newest.time ?? cluster.metadata.creationTimestamp else {
-            return false
-        }
-        return now > start + interval + grace
+        if let next = cluster.status.backup?.nextTime { return now > next + policy.grace }
+        return (newest.time ?? cluster.metadata.creationTimestamp).map { policy.missesBackup(after: $0, at: now) }
+            ?? false
     }
+
+    /// Whether backups and changes are stored as often as the policy asks.
+    var isKeepingUp: Bool { isScheduled && !isOverdue && logFinding == nil }
 
     /// The age of the latest state that can be restored, if it is above what the policy allows.
     ///

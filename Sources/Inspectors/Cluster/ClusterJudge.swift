@@ -15,6 +15,7 @@ package struct ClusterJudge {
 
     package let backup: BackupFindings
     package let drill: DrillFindings
+    package let loss: PossibleLoss
     private let cluster: EtcdCluster
     private let gateways: [EtcdGateway]
     private let migrations: [EtcdMigration]
@@ -26,6 +27,7 @@ package struct ClusterJudge {
     ) {
         backup = BackupFindings(cluster, backups, at: now)
         drill = DrillFindings(cluster, at: now)
+        loss = LossJudge(cluster: cluster, backup: backup, migrations: migrations, now: now).loss
         self.cluster = cluster
         self.gateways = gateways
         self.migrations = migrations
@@ -35,7 +37,7 @@ package struct ClusterJudge {
     /// The findings of a cluster that should serve; `inspected` are those of its inspections.
     package func findings(besides inspected: [Finding]) -> [Finding] {
         var all: [Finding] = [phase(inspected), pause, hibernation].compactMap(\.self) + backup.findings
-        all += [drill.finding, backup.missingBackup].compactMap(\.self) + restartFindings
+        all += [backup.endedBackups(losing: loss), drill.finding, backup.missingBackup].compactMap(\.self) + restartFindings
         if let failing = FailingChange.finding(of: cluster, at: now) { all.append(failing) }
         all += SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
         all += ProtectionFindings(cluster: cluster, backups: backup.backups, gateways: gateways).findings

@@ -134,7 +134,7 @@ public struct MemberStatus: Structure {
         Field("revision", \.revision, "The member's revision when last observed."),
         Field("keys", \.keys, "The number of the member's keys at keysTime."),
         Field(
-            "keysRevision", \.keysRevision, "The revision of that count; missing if etcd's gauge gave it during writes."
+            "keysRevision", \.keysRevision, "The revision of that count; missing if etcd's gauge gave it."
         ),
         Field("keysTime", \.keysTime, "When that count was last known to hold."),
         Field("raftTerm", \.raftTerm, "The member's raft term when last observed."),

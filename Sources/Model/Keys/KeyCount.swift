@@ -4,7 +4,7 @@ public struct KeyCount: Sendable, Equatable {
     package static let lifetime: Duration = .seconds(60)
 
     public var keys: Int64
-    /// The revision at which the number is exact; nil if etcd's gauge gave it during writes.
+    /// The revision at which the number is exact; nil if etcd's gauge gave it.
     public var revision: Int64?
     /// When the number was last known to hold.
     public var time: Timestamp

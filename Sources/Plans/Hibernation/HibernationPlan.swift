@@ -50,7 +50,7 @@ package struct HibernationPlan {
             // As soon as a quorum accepts writes, the backup is outdated, and the next hibernation needs another one.
             guard [.running, .degraded].contains(status.phase) else { return .none }
             guard let before = state.revision, let now = status.revision, now < before else { return .finish }
-            return .complain("the members serve revision \(now), but were stopped at revision \(before)")
+            return .complain("the members serve revision \(now), but had revision \(before) before their stop")
         }
         guard !status.clusterID.isEmpty else { return .wait("waiting until the cluster has formed") }
         guard cluster.spec.backup != nil else {

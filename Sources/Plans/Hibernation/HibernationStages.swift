@@ -108,7 +108,9 @@ package enum HibernationStage: ClusterStage {
             (state.backup, state.message) = (backup.metadata.name, "making backup \(backup.metadata.name)")
         case .stop:
             // The members are stopped in the next pass, after this is stored.
-            (state.time, state.revision, state.message) = (now.wholeSeconds, cluster.status.revision, "")
+            (state.time, state.message) = (now.wholeSeconds, "")
+            // The backup can be newer than the last observation.
+            state.revision = [cluster.status.revision, backup?.status.revision].compactMap(\.self).max()
             pass.nextChange = .zero
         case .wait(let message): state.message = message
         case .refuse(let message), .complain(let message):

@@ -29,6 +29,7 @@ public struct ClusterReport: Structure {
     public var learners: [MemberReport] = []
     public var inspections: [InspectionReport] = []
     public var backup = BackupReport()
+    public var loss: PossibleLoss = PossibleLoss()
     /// The result of the last trial restore; nil if there was none and none is scheduled.
     public var drill: DrillReport?
     public var gateways: [GatewaySummary] = []
@@ -63,6 +64,7 @@ public struct ClusterReport: Structure {
         Field("learners", \.learners, "The members of spec.learners; a lag that is unknown is missing."),
         Field("inspections", \.inspections, "The inspections with their verdicts."),
         Field("backup", \.backup, "The state of backups."),
+        Field("loss", \.loss, "What the cluster would lose if all its members failed now."),
         Field(
             "drill", \.drill, "The result of the last trial restore; missing if there was none and none is scheduled."),
         Field("gateways", \.gateways, "The gateways in front of the cluster."),
@@ -85,7 +87,7 @@ public struct MemberReport: Structure {
     public init(_ status: MemberStatus, newest: Int64?) {
         self.status = status
         // The status keeps the last figures of a member that does not answer; its present lag is unknown.
-        guard status.phase == .running else { return }
+        guard status.phase == .running, status.figuresTime == nil else { return }
         lag = newest.flatMap { newest in status.raftAppliedIndex.map { max(0, newest - $0) } }
     }
 
@@ -99,7 +101,7 @@ public struct MemberReport: Structure {
             differences.revisionDiffers(at: status), differences.keysDiffer(at: status)
         )
         report.status.keyCount = differences.newestCount(of: status)
-        report.areKeysStale = report.status.keyCount?.isStale(at: differences.now)
+        report.areKeysStale = report.status.keyCount.map { $0.isStale(at: differences.now) || status.figuresTime != nil }
         return report
     }
 
@@ -120,9 +122,9 @@ public struct MemberReport: Structure {
         Field("keys", \.status.keys, "The number of the member's keys at keysTime."),
         Field(
             "keysRevision", \.status.keysRevision,
-            "The revision of that count; missing if etcd's gauge gave it during writes."),
+            "The revision of that count; missing if etcd's gauge gave it."),
         Field("keysTime", \.status.keysTime, "When that count was last known to hold."),
-        Field("keysStale", \.areKeysStale, "Whether that count is older than a minute."),
+        Field("keysStale", \.areKeysStale, "Whether that count is older than a minute, or the member is silent."),
         Field(
             "keysDiffer", \.keysDiffer,
             "Whether it differs from the other counts at its revision; missing without such counts."),
@@ -133,6 +135,28 @@ public struct MemberReport: Structure {
         Field("restarts", \.status.restarts, "How many times the process was restarted."),
         Field("message", \.status.message, "The reason for the phase."),
     ]
+}
+
+extension MemberStatus {
+    /// The status of a member that has not been observed since a time.
+    func unobserved(since time: Timestamp?) -> MemberStatus {
+        var status: MemberStatus = self
+        if revision != nil { status.figuresTime = figuresTime ?? time }
+        return status
+    }
+
+    /// The status of a stopped member with the figures of its last backup, where they are newer than its own.
+    func stopped(after backup: EtcdBackupStatus?) -> MemberStatus {
+        var status: MemberStatus = self
+        if let backup, let saved = backup.revision, let time = backup.startTime {
+            // The backup shows only that its own member has reached the revision.
+            if backup.member == name { status.revision = max(saved, revision ?? saved) }
+            if let count = backup.keys, keysRevision.map({ $0 < saved }) ?? (keysTime ?? time <= time) {
+                status.keyCount = KeyCount(count, at: saved, time: time)
+            }
+        }
+        return status
+    }
 }
 
 public struct InspectionReport: Structure {

@@ -90,11 +90,12 @@ public struct ReportBuilder: Sendable {
         report.gateways = gateways.map { GatewaySummary($0, at: now) }
         let judge: ClusterJudge = ClusterJudge(cluster, backups, gateways, migrations, at: now)
         report.backup = BackupReport(of: cluster, backups, judge.backup, at: now)
+        report.loss = judge.loss
         if status.retirement?.isAtRest == true {
             report.findings = judge.findingsAtRest.map { ReportedFinding($0) }
-            return atRest(report, cluster)
+            return atRest(report, cluster, backups)
         }
-        if status.phase == .hibernated { return atRest(report, cluster) }
+        if status.phase == .hibernated { return atRest(report, cluster, backups) }
         report.isStale = cluster.isStale(at: now)
         report.phase = report.isStale ? .unknown : status.phase
         // The status follows only after the members have stopped.
@@ -102,9 +103,12 @@ public struct ReportBuilder: Sendable {
         report.message = status.conditions[.ready]?.message ?? ""
         let newest = status.members.compactMap(\.raftIndex).max()
         let differences: MemberDifferences = MemberDifferences(of: cluster, inspections, at: now)
-        report.members = status.members.map { MemberReport($0, newest: newest).marked(by: differences) }
+        let silence: Timestamp? = report.isStale || status.phase == .unknown ? status.observedTime : nil
+        report.members = status.members.map {
+            MemberReport($0.unobserved(since: silence), newest: newest).marked(by: differences)
+        }
         report.learners = status.learners.map {
-            MemberReport(learner: $0, isCurrent: !cluster.isStale(at: now)).marked(by: differences)
+            MemberReport(learner: $0.unobserved(since: silence), isCurrent: !cluster.isStale(at: now)).marked(by: differences)
         }
         let inspected = inspectionReports(cluster, inspections, judge)
         report.inspections = inspected.map(\.report)
@@ -119,14 +123,19 @@ public struct ReportBuilder: Sendable {
     }
 
     /// Reports a cluster that serves no clients on purpose: nothing about it is overdue or missing.
-    private func atRest(_ base: ClusterReport, _ cluster: EtcdCluster) -> ClusterReport {
+    private func atRest(_ base: ClusterReport, _ cluster: EtcdCluster, _ backups: [EtcdBackup]) -> ClusterReport {
         var report = base
         (report.state, report.phase) = (.hibernated, .hibernated)
         report.message = cluster.status.conditions[.ready]?.message ?? ""
         let differences: MemberDifferences = MemberDifferences(of: cluster, [], at: now)
-        report.members = cluster.status.members.map { MemberReport($0, newest: nil).marked(by: differences) }
+        let last: EtcdBackupStatus? = backups.first { $0.metadata.name == cluster.status.hibernation?.backup }?.status
+        func stopped(_ member: MemberStatus) -> MemberStatus {
+            member.stopped(after: last).unobserved(since: cluster.status.observedTime)
+        }
+        report.revision = [base.revision, last?.revision].compactMap(\.self).max()
+        report.members = cluster.status.members.map { MemberReport(stopped($0), newest: nil).marked(by: differences) }
         report.learners = cluster.status.learners.map {
-            MemberReport(learner: $0, isCurrent: false).marked(by: differences)
+            MemberReport(learner: stopped($0), isCurrent: false).marked(by: differences)
         }
         report.backup.isOverdue = false
         return report

@@ -43,7 +43,7 @@ extension ClusterReport {
     public var brief: ClusterReport {
         var report = self
         // It changes all the time, and lists do not show it.
-        report.revision = nil
+        (report.revision, report.loss.revisions) = (nil, nil)
         (report.members, report.inspections) = ([], [])
         return report
     }

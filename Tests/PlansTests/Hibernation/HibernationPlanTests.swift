@@ -127,6 +127,6 @@ struct HibernationPlanTests {
         #expect(late(52) == .finish)
         // Clients write as soon as a quorum serves, so the next hibernation needs another backup.
         #expect(late(52, .degraded) == .finish)
-        #expect(late(49) == .complain("the members serve revision 49, but were stopped at revision 50"))
+        #expect(late(49) == .complain("the members serve revision 49, but had revision 50 before their stop"))
     }
 }

@@ -41,7 +41,7 @@ package struct ReportFeed {
         defer { turn += 1 }
         var line = report
         var dated: [(turn: Int, report: ClusterReport)] = []
-        var (observed, recoverable) = (TimeGroups(), TimeGroups())
+        var (observed, recoverable, kept) = (TimeGroups(), TimeGroups(), TimeGroups())
         line.clusters = []
         var names: Set<String> = []
         let urgent = turn == 0 ? first.map { report.mostUrgent($0) } : nil
@@ -55,7 +55,8 @@ package struct ReportFeed {
                 continue
             }
             guard former.report != bare else { continue }
-            guard former.report.gist == bare.gist, let seen = bare.observedTime else {
+            guard former.report.gist == bare.gist, former.report.loss.isAtRisk == bare.loss.isAtRisk,
+                let seen = bare.observedTime else {
                 send(cluster, bare, as: former.number, in: &line)
                 continue
             }
@@ -66,6 +67,10 @@ package struct ReportFeed {
             if let end = bare.backup.recoverableTo, former.report.backup.recoverableTo != end {
                 recoverable.add(former.number, at: end)
                 former.report.backup.recoverableTo = end
+            }
+            if let end = bare.loss.keptUntil, former.report.loss.keptUntil != end {
+                kept.add(former.number, at: end)
+                former.report.loss.keptUntil = end
             }
             sent[name] = former
             if former.report != bare { dated.append((former.turn, cluster)) }
@@ -79,7 +84,7 @@ package struct ReportFeed {
         return [
             "type": turn == 0 ? "REPORT" : "CHANGES", "report": line.encoded,
             "removed": .array(removed.map { .string($0) }),
-            "times": ["observedTime": observed.document, "recoverableTo": recoverable.document],
+            "times": ["observedTime": observed.document, "recoverableTo": recoverable.document, "keptUntil": kept.document],
         ]
     }
 
