@@ -58,8 +58,10 @@ struct HealthObserverTests {
                     }
                     try await eventually(timeout: .seconds(20)) {
                         let seen = await observer.observe(target, named: "test", timeout: .seconds(5), countsKeys: true)
+                        // The gauge is never exact.
+                        let expected: [Int64?] = [Int64(number), holdLimit == .zero ? nil : Int64(number + 1)]
                         return seen.members.map { [$0.keyCount?.keys, $0.keyCount?.revision] }
-                            == Array(repeating: [Int64(number), Int64(number + 1)], count: 3)
+                            == Array(repeating: expected, count: 3)
                     }
                 }
             }

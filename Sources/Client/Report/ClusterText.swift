@@ -75,6 +75,7 @@ struct ClusterText {
         table.add(row(cluster.backup))
         for copy in cluster.backup.copies { table.add(row(copy)) }
         if let drill = cluster.drill { table.add(row(drill)) }
+        if cluster.loss.extent != .notServing { table.add(row(cluster.loss)) }
         if cluster.findings.contains(where: { $0.finding.code == .backupStorageNotShared }) {
             table.add([
                 .init("Recoverable", .bold), .init("Unknown", .yellow), .init(""),
@@ -131,14 +132,20 @@ struct ClusterText {
             )
         }
         for gap in backup.gaps {
-            let times: String = (gap.from.map { " after \($0)" } ?? "") + (gap.to.map { " before \($0)" } ?? "")
+            let times: String =
+                switch (gap.from, gap.to) {
+                case (let from?, let to?): "the times between \(from) and \(to)"
+                case (let from?, nil): "the times after \(from)"
+                case (nil, let to?): "the times before \(to)"
+                case (nil, nil): "the cluster"
+                }
             let revisions: String = gap.cause == .timesUnknown ? "; use \(gap.revisionText)" : ""
             parts.append(
                 (
                     gap.from ?? Timestamp(secondsSinceEpoch: 0),
                     [
                         .init(""), .init("Gap", gap.cause.isHarm ? .yellow : .dim), .init(""),
-                        .init("no time\(times): \(gap.message)\(revisions)"),
+                        .init("\(times) cannot be restored: \(gap.message)\(revisions)"),
                     ]
                 ))
         }
@@ -147,6 +154,22 @@ struct ClusterText {
             .init(""), .init(""), .init(""), .init("\(rows.count - 6) earlier spans and gaps are in -o json"),
         ]
         return [first] + (rows.count > 7 ? rows.prefix(6) + [more] : rows)
+    }
+
+    private func row(_ loss: PossibleLoss) -> [TextTable.Cell] {
+        let keeper: String =
+            switch loss.source {
+            case .backup: "a backup"
+            case .changeLog: "the change log"
+            case .copy: "a copy of the backups"
+            case .standby: "a standby"
+            case nil: ""
+            }
+        let rest: String = loss.extent == .nothing ? "all writes" : "the earlier writes"
+        return [
+            .init("Would lose", .bold), .init(loss.extent.rawValue, loss.style), .init(""),
+            .init(loss.text(at: now) + (keeper.isEmpty ? "" : "; \(keeper) has \(rest)")),
+        ]
     }
 
     private func row(_ backup: BackupReport) -> [TextTable.Cell] {
@@ -191,7 +214,7 @@ struct ClusterText {
             case .unknown: .init("Unknown", .magenta)
             }
         var parts: [String] = []
-        if let time = drill.recoveryTime { parts.append("\(drill.backup) restored in \(time.goText)") }
+        if let time = drill.recoveryTime { parts.append("\(drill.backup) restored in \(time.readableText)") }
         if drill.verdict != .passed, !drill.message.isEmpty { parts.append(drill.message) }
         if !drill.running.isEmpty { parts.append("\(drill.running) is being restored") }
         if let next = drill.nextTime {
@@ -251,6 +274,12 @@ struct ClusterText {
         }
         let wrap: LineWrap = LineWrap(width: (paint.columns ?? .max) - 4)
         return Array(merged.map { $0.lines(wrap) }.joined(separator: [""]))
+    }
+}
+
+extension PossibleLoss {
+    var style: Paint.Style {
+        extent == .unknown ? .magenta : isAtRisk ? .yellow : extent == .notServing ? .dim : .green
     }
 }
 

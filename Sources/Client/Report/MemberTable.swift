@@ -53,14 +53,18 @@ struct MemberTable {
 
     /// The ages of the figures that are not current.
     private var ages: [String] {
-        members.compactMap { member in
-            let (status, name): (MemberStatus, String) = (member.status, member.status.name.printable)
-            if let time = status.figuresTime, status.revision != nil {
-                return "The figures of \(name) are from \(age(time))."
-            }
-            guard member.areKeysStale == true, let time = status.keysTime else { return nil }
-            return "? The keys of \(name) were counted \(age(time))."
+        let silent: [MemberStatus] = members.map(\.status).filter { $0.revision != nil }
+        let figures: [String] = Set(silent.compactMap(\.figuresTime)).sorted().map { time in
+            "The figures of \(silent.filter { $0.figuresTime == time }.map(\.name).listed.printable) are from \(age(time))."
         }
+        return figures
+            + members.compactMap { member in
+                let status: MemberStatus = member.status
+                guard member.areKeysStale == true, let time = status.keysTime else { return nil }
+                // A count that is much older than the other figures needs its own age.
+                if let others = status.figuresTime, others - time <= KeyCount.lifetime { return nil }
+                return "? The keys of \(status.name.printable) were counted \(age(time))."
+            }
     }
 
     private var countLine: String? {
@@ -68,6 +72,7 @@ struct MemberTable {
         guard let oldest = counts.min(by: { $0.time < $1.time }) else { return nil }
         let counted: String = "Keys counted \(age(oldest.time))"
         guard let revision = oldest.revision, counts.allSatisfy({ $0.revision == revision }) else {
+            if counts.allSatisfy({ $0.revision == nil }) { return counted + " by etcd's metrics, which are not exact." }
             return counted + (counts.count > 1 ? ", not at one revision: the numbers can differ." : ".")
         }
         let isEqual: Bool = counts.count > 1 && counts.allSatisfy { $0.keys == oldest.keys }

@@ -65,7 +65,7 @@ struct ReportCommand: Command {
             ),
             CommandOption(
                 "detail", \.detail,
-                "Lines for clusters in state OK: all (full) or one (brief); auto is brief for more than 10 clusters"),
+                "Lines for a healthy cluster: all (full) or one (brief); auto is full if it is named or the only one"),
             CommandOption("watch", short: "w", \.watches, "Refresh the report until interrupted"),
             CommandOption("interval", \.interval, "With --watch: time between two refreshes"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
@@ -151,6 +151,7 @@ struct ReportCommand: Command {
 
     private func lines(of report: StatusReport, _ session: Session) -> [String] {
         guard output.isDocument else {
+            let detail: ReportText.Detail = self.detail == .auto && !clusters.isEmpty ? .full : self.detail
             return ReportText(paint: session.console.page, detail: detail, isSelection: !isWholeFleet).lines(report)
         }
         // The console adds the end of the last line.

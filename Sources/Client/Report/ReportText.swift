@@ -3,13 +3,13 @@ import Report
 
 /// Formats the report as text, with colours on a terminal.
 struct ReportText {
-    /// The number of lines for clusters in state OK.
+    /// The number of lines for clusters that need no attention.
     enum Detail: String, OptionValue, CaseIterable {
-        /// All lines for a small fleet, one line per cluster for a large one.
+        /// All lines for the only cluster, and one line for each of several.
         case auto
         /// All lines for every cluster.
         case full
-        /// One line for each cluster in state OK.
+        /// One line for each cluster.
         case brief
     }
 
@@ -17,9 +17,6 @@ struct ReportText {
     var detail = Detail.auto
     /// Whether the user selected a part of the fleet, so that an empty report does not mean an empty fleet.
     var isSelection = false
-
-    /// Above this number of clusters, `auto` shows one line for each cluster in state OK.
-    static let manyClusters = 10
 
     private static let noClusters = "No clusters are declared. See \"lodestone apply --help\"."
     private static let noMatch = "No cluster matches the selection. See \"lodestone get ec -A\"."
@@ -38,23 +35,13 @@ struct ReportText {
         let ofMigrations = report.migrations.compactMap(\.finding).filter { $0.cause == nil }
         if !ofMigrations.isEmpty { lines += ClusterText(paint: paint, now: report.time).findings(ofMigrations) }
         guard !report.clusters.isEmpty else { return lines }
-        let isBrief = detail == .brief || detail == .auto && report.clusters.count > Self.manyClusters
-        var table = TextTable(["CLUSTER", "STATE", "PHASE", "MEMBERS", "VERSION", "REVISION", "LAST BACKUP"])
-        let brief = isBrief ? report.clusters.filter { $0.state == .ok } : []
-        for cluster in report.clusters where !(isBrief && cluster.state == .ok) {
+        let isBrief: Bool = detail == .brief || detail == .auto && report.clusters.count > 1
+        for cluster in report.clusters where !isBrief || !FleetTable.fits(cluster) {
             lines.append("")
             lines += ClusterText(paint: paint, now: report.time).lines(cluster)
         }
-        for cluster in brief {
-            table.add([
-                .init(cluster.displayName, .bold), .init(cluster.state.rawValue, cluster.state.style),
-                .init(cluster.phase.rawValue), .init("\(cluster.readyMembers)/\(cluster.votingMembers)"),
-                .init(cluster.version), .init(cluster.revision.map { String($0) } ?? "-"),
-                .init(cluster.backup.age.map { "\($0.ageText) ago" } ?? "-"),
-            ])
-        }
-        if !brief.isEmpty { lines += [""] + table.lines(paint) }
-        return lines
+        let brief: [ClusterReport] = isBrief ? report.clusters.filter(FleetTable.fits) : []
+        return brief.isEmpty ? lines : lines + [""] + FleetTable(clusters: brief, paint: paint, now: report.time).lines
     }
 
     private func line(_ backup: SelfBackupReport, at now: Timestamp) -> String {

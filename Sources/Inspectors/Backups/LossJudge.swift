@@ -69,7 +69,8 @@ struct LossJudge {
             kept.append(
                 Kept(
                     source: isLogged ? .changeLog : .backup, time: time,
-                    revision: cluster.restoreMap?.openGap == nil ? [end, status.revision].compactMap(\.self).max() : end
+                    revision: cluster.restoreMap?.openGap == nil
+                        ? [end, status.revision].compactMap(\.self).max() : end
                 ))
         }
         // The cluster's status may be updated a little later than the backup's own.

@@ -37,7 +37,9 @@ package struct ClusterJudge {
     /// The findings of a cluster that should serve; `inspected` are those of its inspections.
     package func findings(besides inspected: [Finding]) -> [Finding] {
         var all: [Finding] = [phase(inspected), pause, hibernation].compactMap(\.self) + backup.findings
-        all += [backup.endedBackups(losing: loss), drill.finding, backup.missingBackup].compactMap(\.self) + restartFindings
+        all +=
+            [backup.endedBackups(losing: loss), drill.finding, backup.missingBackup].compactMap(\.self)
+            + restartFindings
         if let failing = FailingChange.finding(of: cluster, at: now) { all.append(failing) }
         all += SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
         all += ProtectionFindings(cluster: cluster, backups: backup.backups, gateways: gateways).findings

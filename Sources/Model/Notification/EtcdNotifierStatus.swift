@@ -44,6 +44,7 @@ public struct NotifierAlert: Structure {
     public var inspection: String = ""
     /// The check of the checkup that reports the problem; empty for other inspections.
     public var check: String = ""
+    public var summary: String = ""
     public var severity = Severity.info
     public var formerSeverity: Severity?
     public var since: Timestamp?
@@ -69,6 +70,7 @@ public struct NotifierAlert: Structure {
             "The machine or migration that has the problem; missing if the cluster or the controller has it."),
         Field("inspection", \.inspection, "The EtcdInspection that reports the problem."),
         Field("check", \.check, "The check of the checkup that reports the problem."),
+        Field("summary", \.summary, "What was wrong when the problem began; missing if very many are open."),
         Field("severity", \.severity, "The severity that the receiver knows or is to get."),
         Field(
             "formerSeverity", \.formerSeverity,

@@ -65,6 +65,15 @@ extension Duration {
         return text
     }
 
+    /// A measured duration for people: `250ms`, `1.2s`, `5m12s`.
+    package var readableText: String {
+        let milliseconds: Int64 = nanoseconds / 1_000_000
+        if milliseconds < 1000 { return Duration.milliseconds(milliseconds).goText }
+        let tenths: Int64 = (milliseconds + 50) / 100
+        guard tenths < 600, tenths % 10 != 0 else { return Duration.seconds((tenths + 5) / 10).goText }
+        return "\(tenths / 10).\(tenths % 10)s"
+    }
+
     /// The duration as an age in at most two units, as kubectl shows it: `5m12s`, `3d4h`.
     public var ageText: String {
         let total = max(0, components.seconds)

@@ -101,7 +101,9 @@ public struct MemberReport: Structure {
             differences.revisionDiffers(at: status), differences.keysDiffer(at: status)
         )
         report.status.keyCount = differences.newestCount(of: status)
-        report.areKeysStale = report.status.keyCount.map { $0.isStale(at: differences.now) || status.figuresTime != nil }
+        report.areKeysStale = report.status.keyCount.map {
+            $0.isStale(at: differences.now) || status.figuresTime != nil
+        }
         return report
     }
 

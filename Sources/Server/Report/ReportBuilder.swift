@@ -108,7 +108,8 @@ public struct ReportBuilder: Sendable {
             MemberReport($0.unobserved(since: silence), newest: newest).marked(by: differences)
         }
         report.learners = status.learners.map {
-            MemberReport(learner: $0.unobserved(since: silence), isCurrent: !cluster.isStale(at: now)).marked(by: differences)
+            MemberReport(learner: $0.unobserved(since: silence), isCurrent: !cluster.isStale(at: now)).marked(
+                by: differences)
         }
         let inspected = inspectionReports(cluster, inspections, judge)
         report.inspections = inspected.map(\.report)

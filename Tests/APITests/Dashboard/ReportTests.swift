@@ -110,7 +110,10 @@ struct ReportTests {
         }
         let times = feed.next(report(isNew, after: 5))
         #expect(names(times).isEmpty)
-        #expect(times["times"] == ["observedTime": .object([seen.description: [2, 0]]), "recoverableTo": [:], "keptUntil": [:]])
+        #expect(
+            times["times"] == [
+                "observedTime": .object([seen.description: [2, 0]]), "recoverableTo": [:], "keptUntil": [:],
+            ])
     }
 
     @Test("The first line has the most urgent clusters if a page asks for some, and the second line the others")

@@ -45,7 +45,7 @@ struct DrillReportTests {
         let report = Self.report([Self.result(.passed, ago: 300)])
         #expect(report.findings.isEmpty && report.state == .ok)
         let row = Self.row(report)
-        #expect(row.contains("Passed") && row.contains("5m ago") && row.contains("4s200ms"), "\(row)")
+        #expect(row.contains("Passed") && row.contains("5m ago") && row.contains("in 4.2s"), "\(row)")
     }
 
     @Test("A failed trial restore is a critical finding until another passes; one without a result does not clear it")

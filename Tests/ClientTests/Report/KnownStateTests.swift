@@ -38,16 +38,17 @@ struct KnownStateTests {
     }
 
     @Test(
-        "Backups that have ended are a warning at once; those that a person has suspended, after a day",
+        "Backups that have ended are a warning at once; suspended ones when the schedule allows no more",
         arguments: [
             // Whether the policy is suspended or removed, whether it made the backup, and how old that is.
             (false, true, 60, .warning), (false, false, 60, .warning), (false, false, 90_000, .warning),
-            (true, true, 60, .info), (true, true, 90_000, .warning),
+            (true, true, 60, .info), (true, true, 5500, .warning), (true, true, 90_000, .warning),
         ] as [(Bool, Bool, Int64, Severity?)])
     func endedBackups(isSuspended: Bool, wasScheduled: Bool, age: Int64, expected: Severity?) {
         var cluster = F.cluster { $0.status.backup = nil }
         if isSuspended { cluster.spec.backup?.suspend = true } else { cluster.spec.backup = nil }
         var backup = F.backup("last", finished: age)
+        backup.status.startTime = F.ago(age + 1)
         if wasScheduled { backup.metadata.labels[EtcdBackup.scheduledLabel] = "true" }
         func severity() -> Severity? {
             F.report([cluster], nil, [backup]).clusters[0].findings.first { $0.finding.code == "BackupsEnded" }?

@@ -19,7 +19,7 @@ struct ReportTextTests {
     @Test("A healthy cluster is shown with its members, verdicts and backups")
     func well() {
         #expect(
-            text(F.report([F.cluster()])) == """
+            text(F.report([F.cluster { $0.status.backup?.recoverableTo = F.ago(301) }])) == """
                 Lodestone status report  2027-01-15T08:00:00Z
                 1 cluster: 1 OK. 3 of 3 members serve. Findings: none.
 
@@ -31,6 +31,7 @@ struct ReportTextTests {
                   Health        Healthy      4s ago   3 of 3 members serve
                   Consistency   Consistent   4s ago   3 members agree at revision 10230: 10000 keys
                   Backup        Stored       5m ago   orders-20270115-074500, revision 10000, 9.2 MiB; 3 kept; next in 55m
+                  Would lose    Recent                up to 5m2s of writes; a backup has the earlier writes
                   Findings      none
                 """)
     }
@@ -71,9 +72,10 @@ struct ReportTextTests {
                   orders-0   Leader     Running         10234      -     0    20 MiB   8.6 MiB
                   orders-1   Follower   Running         10234      -     1    20 MiB   8.6 MiB
                   orders-2   Unknown    BackingOff          -      -     -         -         -
-                  Health        Unknown    50s ago   stale; last verdict Healthy: 3 of 3 members serve
-                  Consistency   Diverged   4s ago    orders-2 differs
-                  Backup        None       never     no schedule
+                  Health        Unknown      50s ago   stale; last verdict Healthy: 3 of 3 members serve
+                  Consistency   Diverged     4s ago    orders-2 differs
+                  Backup        None         never     no schedule
+                  Would lose    Everything             everything
                   Findings
                     CRITICAL  MemberDiverged (orders-2), for 1m30s: orders-2 holds other data at revision 10230
                               Remedy: replace the member
@@ -86,17 +88,21 @@ struct ReportTextTests {
                 """)
     }
 
-    @Test("In a large fleet, clusters in state OK have one line each, below the others")
+    @Test("In a fleet, clusters in state OK have one line each, below the others")
     func many() {
         let clusters = (0..<12).map { index in
-            F.cluster("c\(index)") { if index == 5 { $0.status.phase = .failed } }
+            F.cluster("c\(index)") {
+                $0.status.backup?.recoverableTo = F.ago(301)
+                if index == 5 { $0.status.phase = .failed }
+            }
         }
         let lines = text(F.report(clusters)).split(separator: "\n", omittingEmptySubsequences: false)
         #expect(lines[1] == "12 clusters: 1 critical, 11 OK. 36 of 36 members serve. Findings: 1 critical.")
         #expect(lines[3].hasPrefix("c5  Critical  Failed"))
-        let rows = lines.suffix(12)
-        #expect(rows.first == "CLUSTER   STATE   PHASE     MEMBERS   VERSION   REVISION   LAST BACKUP")
-        #expect(rows.last == "c9        OK      Running   3/3       3.4.23    10234      5m ago")
+        let rows = lines.dropLast().suffix(12)
+        #expect(rows.first == "CLUSTER   STATE   MEMBERS   VERSION   REVISION   WOULD LOSE")
+        #expect(rows.last == "c9        OK      3/3       3.4.23    10234      up to 5m2s of writes")
+        #expect(!text(F.report(Array(clusters.prefix(2)))).contains("c0-0"))
         #expect(text(F.report(clusters), detail: .full).split(separator: "\n").count > 80)
         #expect(!text(F.report([F.cluster()]), detail: .brief).contains("orders-0"))
     }

@@ -56,7 +56,8 @@ package struct ReportFeed {
             }
             guard former.report != bare else { continue }
             guard former.report.gist == bare.gist, former.report.loss.isAtRisk == bare.loss.isAtRisk,
-                let seen = bare.observedTime else {
+                let seen = bare.observedTime
+            else {
                 send(cluster, bare, as: former.number, in: &line)
                 continue
             }
@@ -84,7 +85,9 @@ package struct ReportFeed {
         return [
             "type": turn == 0 ? "REPORT" : "CHANGES", "report": line.encoded,
             "removed": .array(removed.map { .string($0) }),
-            "times": ["observedTime": observed.document, "recoverableTo": recoverable.document, "keptUntil": kept.document],
+            "times": [
+                "observedTime": observed.document, "recoverableTo": recoverable.document, "keptUntil": kept.document,
+            ],
         ]
     }
 

@@ -95,6 +95,9 @@ function take({ type, report, removed, times, object }) {
   for (const [time, numbers] of Object.entries(times?.recoverableTo ?? {})) {
     for (const number of numbers) renew(order[number], (cluster) => ({ backup: { ...cluster.backup, recoverableTo: time } }));
   }
+  for (const [time, numbers] of Object.entries(times?.keptUntil ?? {})) {
+    for (const number of numbers) renew(order[number], ({ loss }) => ({ loss: { ...loss, keptUntil: time } }));
+  }
   Object.assign(feed, { report: rest, heard: Date.now(), isSilent: false, problem: "" });
   setClock(report.time);
   listener();

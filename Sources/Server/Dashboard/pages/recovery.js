@@ -1,5 +1,6 @@
 // What can be restored: the figure for lists, and the timeline of one cluster.
 import { h, fill, part } from "./h.js";
+import { feed } from "./feed.js";
 import { age, now, readTime, stamp } from "./time.js";
 import { restore, restoreSource } from "./actions.js";
 import { restoreKeys, restoreObstacle } from "./keyrestore.js";
@@ -15,16 +16,8 @@ import { timeline } from "./timeline.js";
 export const lossHelp = "The most that is lost if all members fail now. A change log is stored more often than " +
   "it is reported, so the real loss is usually smaller.";
 
-const isLogBehind = ({ findings = [] }) => findings.some((finding) => finding.code === "LogBehind");
-
-/** Whether a cluster has no backup, or no new ones as often as it should; a cluster at rest and a standby need no new ones. */
-export function isAtRisk(cluster) {
-  const { recoverableTo, scheduled, overdue, standbyOf } = cluster.backup ?? {};
-  if (standbyOf || cluster.state === "Retired") return false;
-  if (!recoverableTo || cluster.findings?.some((finding) => finding.code === "BackupStorageNotShared")) return true;
-  if (cluster.backup.unchecked) return true;
-  return !isAtRest(cluster) && (!scheduled || Boolean(overdue) || isLogBehind(cluster));
-}
+/** Whether a cluster has no backup, or no new ones as often as it should. */
+export const isAtRisk = ({ loss }) => Boolean(loss?.atRisk);
 
 const outages = ["ClusterQuorumLost", "QuorumLost", "ClusterUnreachable", "ClusterFailed", "ClusterReplaced",
   "RevisionWentBack"];
@@ -49,20 +42,29 @@ function reach(cluster, suffix = "") {
   return node;
 }
 
-/** What would be lost if all members failed now. */
+/** What would be lost if all members failed now, as the report has it. */
 export function lossOf(cluster) {
-  if (cluster.backup?.standbyOf) return h("span.aside", { title: `${cluster.backup.standbyOf} has its data.` }, "standby");
-  if (cluster.state === "Retired") return h("span.aside", { title: `${cluster.successor} serves its clients.` }, "retired");
-  if (!cluster.backup?.recoverableTo) return h("span.stale", "everything");
-  return cluster.state === "Hibernated" ? h("span.aside", "stopped") : reach(cluster);
+  const { extent, keptUntil, stoppedTime, revisions } = cluster.loss ?? {};
+  if (extent === "NotServing") {
+    return cluster.successor ? h("span.aside", { title: `${cluster.successor} serves its clients.` }, "retired")
+      : h("span.aside", { title: `${cluster.backup?.standbyOf} has its data.` }, "standby");
+  }
+  if (extent === "Everything") return h("span.stale", "everything");
+  if (!keptUntil) return h("span.stale", "unknown");
+  const title = `All writes up to ${stamp(keptUntil)} are kept.`;
+  if (stoppedTime) return h("span.aside", { title }, revisions ? `≥ ${count(revisions, "revision")}` : "stopped");
+  if (extent === "Nothing" && !feed.isSilent) return h("span.aside", { title }, "nothing");
+  const node = age(keptUntil);
+  node.classList.toggle("stale", isAtRisk(cluster));
+  return node;
 }
 
-/** The place in a list by loss, the greatest first. The end of a change log advances all the time, so such clusters share a place. */
-export function lossRank(cluster) {
-  const { recoverableTo, logged, standbyOf } = cluster.backup ?? {};
-  if (standbyOf || cluster.state === "Retired") return 1e14;
-  if (!recoverableTo) return 0;
-  return cluster.state === "Hibernated" || (logged && !isLogBehind(cluster)) ? 1e14 : Date.parse(recoverableTo);
+/** The place in a list by loss, the greatest first; clusters whose time advances with each report share a place. */
+export function lossRank({ loss: { extent, keptUntil, stoppedTime, source, atRisk } = {} }) {
+  if (extent === "NotServing") return 1e14;
+  if (!keptUntil) return extent === "Everything" ? 0 : 1;
+  const isFollowed = source === "Standby" || (source === "ChangeLog" && !atRisk);
+  return extent === "Nothing" || stoppedTime || isFollowed ? 1e14 : Date.parse(keptUntil);
 }
 
 /** The timeline of a cluster: choose a point in time, then read its keys, or restore some or all of them. */
