@@ -48,6 +48,9 @@ static const unsigned char gateways_js[] = {
 static const unsigned char h_js[] = {
 #embed "pages/h.js"
 };
+static const unsigned char history_js[] = {
+#embed "pages/history.js"
+};
 static const unsigned char icon_svg[] = {
 #embed "pages/icon.svg"
 };
@@ -191,6 +194,7 @@ static const struct lodestone_page pages[] = {
     {"form.js", form_js, sizeof form_js},
     {"gateways.js", gateways_js, sizeof gateways_js},
     {"h.js", h_js, sizeof h_js},
+    {"history.js", history_js, sizeof history_js},
     {"icon.svg", icon_svg, sizeof icon_svg},
     {"index.html", index_html, sizeof index_html},
     {"keyrestore.js", keyrestore_js, sizeof keyrestore_js},

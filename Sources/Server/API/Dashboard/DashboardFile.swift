@@ -1,5 +1,6 @@
 internal import CDashboard
 import Crypto
+import Report
 import Transport
 
 /// A file of the dashboard, which is part of the executable.
@@ -14,13 +15,16 @@ struct DashboardFile: Sendable {
         var files: [DashboardFile] = []
         while let page = lodestone_dashboard_page(files.count)?.pointee {
             let bytes = Array(UnsafeBufferPointer(start: page.bytes, count: page.size))
-            files.append(
-                DashboardFile(
-                    name: String(cString: page.name), bytes: bytes,
-                    tag: "\"\(Hex.encode(SHA256.hash(bytes).prefix(12)))\""))
+            files.append(DashboardFile(name: String(cString: page.name), bytes: bytes))
         }
-        return files
+        return files + [DashboardFile(name: "history.css", bytes: Array(PeriodPage.style.utf8))]
     }()
+
+    private init(name: String, bytes: [UInt8]) {
+        self.name = name
+        self.bytes = bytes
+        tag = "\"\(Hex.encode(SHA256.hash(bytes).prefix(12)))\""
+    }
 
     /// The content type, by the ending of the name.
     var contentType: String {

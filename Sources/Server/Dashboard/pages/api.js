@@ -60,7 +60,7 @@ export function askKeys(path, selection) {
 }
 
 /**
- * Loads lists of records: paths by name, null for none. Returns {found, problem}.
+ * Loads lists of records, or of entries of the history: paths by name, null for none. Returns {found, problem}.
  *
  * A list that cannot be loaded keeps its former records, and `problem` says why. It is empty if the user may not read it.
  */
@@ -68,7 +68,8 @@ export async function askAll(paths, former) {
   let problem = "";
   const load = async ([name, path]) => {
     try {
-      return [name, (path && (await ask("GET", path)).items) ?? []];
+      const answer = path && await ask("GET", path);
+      return [name, answer?.items ?? answer?.entries ?? []];
     } catch (error) {
       if (error.status === 403) return [name, []];
       problem = problemOf(error);

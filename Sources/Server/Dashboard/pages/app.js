@@ -9,6 +9,7 @@ import { lock, relock } from "./lock.js";
 import { machines } from "./machines.js";
 import { forgetRights } from "./rights.js";
 import { fleet } from "./fleet.js";
+import { historyPage } from "./history.js";
 import { keysPage } from "./keys.js";
 import { logsPage } from "./logs.js";
 import { newClusterPage } from "./newcluster.js";
@@ -29,6 +30,8 @@ const routes = [
   [/^\/clusters\/([^/]+)\/([^/]+)\/changes$/, (query, namespace, name) => periodPage(query, namespace, name)],
   [/^\/clusters\/([^/]+)\/([^/]+)\/logs$/, (query, namespace, name) => logsPage(query, namespace, name)],
   [/^\/clusters\/([^/]+)\/([^/]+)\/traffic$/, (_, namespace, name) => trafficPage(namespace, name)],
+  [/^\/clusters\/([^/]+)\/([^/]+)\/history$/, (query, namespace, name) => historyPage(query, namespace, name)],
+  [/^\/history$/, (query) => historyPage(query)],
   [/^\/migrations$/, () => migrationList()],
   [/^\/migrations\/([^/]+)\/([^/]+)$/, (_, namespace, name) => migrationPage(namespace, name)],
   [/^\/rollouts$/, () => rolloutList()],
@@ -43,7 +46,7 @@ let lastList = "#/";
 const isList = (hash) => /^(#\/?|#\/(backups|migrations|rollouts|versions|machines))?(\?|$)/.test(hash);
 
 const live = part("span.live", (text, isSilent) => [h("i", { class: isSilent ? "silent" : "" }), text]);
-const links = [["#/", "Fleet"], ["#/backups", "Backups"], ["#/migrations", "Migrations"], ["#/rollouts", "Rollouts"], ["#/versions", "Versions"], ["#/machines", "Machines"]].map(([href, text]) => h("a", { href }, text));
+const links = [["#/", "Fleet"], ["#/history", "History"], ["#/backups", "Backups"], ["#/migrations", "Migrations"], ["#/rollouts", "Rollouts"], ["#/versions", "Versions"], ["#/machines", "Machines"]].map(([href, text]) => h("a", { href }, text));
 const who = part("span.who", (name) => name && [h("span", name), h("button.quiet", { type: "button", onclick: logout }, "Log out")]);
 fill(top, h("a.brand", { href: "#/" }, h("img", { src: "icon.svg", alt: "", width: 20, height: 20 }), "Lodestone"), h("nav", { "aria-label": "Pages" }, links), live, lock, who,
   h("button.quiet.theme", { type: "button", "aria-label": "Switch between light and dark", title: "Light or dark", onclick: switchTheme }, "◐"));

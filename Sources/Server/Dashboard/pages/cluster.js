@@ -5,7 +5,7 @@ import { age, clock, now, stamp } from "./time.js";
 import { actions, changeOf, silencesOf } from "./actions.js";
 import { badge, bytes, command, count, gauge, headline, isAtRest, mark, meaning, num, oldRecords, remedyList, size, stateOf, words } from "./parts.js";
 import { checkList, connectionList, quotaOf, quotaUse } from "./checks.js";
-import { eventList, happenings } from "./events.js";
+import { eventList, eventsPath } from "./events.js";
 import { addressOf, heading, pageLinks, scopeOf } from "./places.js";
 import { changeButtons } from "./menu.js";
 import { act } from "./propose.js";
@@ -37,11 +37,14 @@ export function clusterPage(query, namespace, name) {
   let isOpen = false; // Symptoms stay unfolded when their figures change.
   const findings = part("section.findings", (all = [], offers) => {
     const [causes, symptoms] = [all.filter((one) => !one.cause), all.filter((one) => one.cause)];
-    const show = (isNotice) => causes.filter((one) => (one.severity === "Info") === isNotice)
+    const shown = causes.filter((one) => !isNotice(one))
       .map((one) => article(one, offers, membersDown(one, symptoms)));
-    return all.length > 0 && [show(false), symptoms.length > 0 && h("details", { open: isOpen, ontoggle: ({ currentTarget }) => { isOpen = currentTarget.open; } },
-      h("summary", `${count(symptoms.length, "finding")} with the same cause`), symptoms.map((one) => article(one, offers))), show(true)];
+    return shown.length + symptoms.length > 0 && [shown, symptoms.length > 0 && h("details", { open: isOpen, ontoggle: ({ currentTarget }) => { isOpen = currentTarget.open; } },
+      h("summary", `${count(symptoms.length, "finding")} with the same cause`), symptoms.map((one) => article(one, offers)))];
   });
+  const unfolded = new Set();
+  const notices = part("section.notices", (all, offers) => all.length > 0 && [h("h2", "Notices"), all.map((one) =>
+    notice(one, unfolded, one.remedy && remedyList(one.steps, (step) => button(step, offers, one.code))))]);
   const start = (label, preset) => offered().find(([one]) => one === label)?.[3](preset);
   const acts = changeButtons(start);
   /** The button that makes the change of a command in a remedy. */
@@ -54,8 +57,8 @@ export function clusterPage(query, namespace, name) {
   const space = part("section", quotaUse), checks = part("section", checkList), connections = part("section", connectionList);
   const trends = trendSection(namespace, name, query.get("range")), resources = part("section", resourceList);
   const advice = part("section", adviceList(namespace, name, (one) => followAdvice(more.cluster, one, () => load(gist))));
-  const old = oldRecords(), facts = part("section", factList), events = eventList();
-  const body = h("div.split", h("div.column", old, findings, jobs, members, trends, advice, window, space, resources, verdicts, checks, connections), h("aside.rail", { "aria-label": "Facts and events" }, facts, events));
+  const old = oldRecords(), facts = part("section", factList), events = eventList(namespace, name);
+  const body = h("div.split", h("div.column", old, findings, jobs, members, notices, trends, advice, window, space, resources, verdicts, checks, connections), h("aside.rail", { "aria-label": "Facts and events" }, facts, events));
   const empty = h("p.empty"), node = h("div.page.one", h("div.head", head, acts), pageLinks(namespace, name, ""), empty, body);
   let gist = "", due = 0, readAt = 0, isLoading = false, isBusy = false;
   const offered = () => actions({ ...more, report: feed.clusters.get(`${namespace}/${name}`), record: more.cluster, scope, done: () => load(gist) });
@@ -72,6 +75,7 @@ export function clusterPage(query, namespace, name) {
     const work = workOn(more.cluster, more.backups, more.inspections);
     jobs.show(work);
     findings.show(cluster.findings, offers);
+    notices.show(cluster.findings?.filter((one) => isNotice(one) && !one.cause) ?? [], offers);
     const checkup = more.inspections.find((one) => one.spec.type === "Checkup"), quota = quotaOf(cluster, checkup?.status);
     const isCurrent = !feed.isSilent && !checkup?.spec.suspend && cluster.inspections?.some((one) => one.type === "Checkup" && !one.stale);
     members.show(cluster, comparison(more.inspections), quota, feed.isSilent);
@@ -88,7 +92,7 @@ export function clusterPage(query, namespace, name) {
     window.show(cluster, more.backups, more.cluster, missingRight(namespace, "create", "etcdclusters"));
     verdicts.show(cluster.inspections ?? [], more.inspections.map(({ metadata, status }) => [metadata.name, status?.history ?? []]), feed.isSilent);
     facts.show(cluster, more.cluster, quota, scope, silencesOf(cluster, more.notifiers));
-    events.show(happenings(more.events, cluster.findings ?? [], more.inspections.map(({ spec, status }) => ({ type: spec.type, history: status?.history }))));
+    events.show(more.events);
     const next = JSON.stringify([cluster.state, cluster.members?.map((member) => member.restarts), cluster.phase, cluster.backup?.name, cluster.backup?.running, cluster.inspections?.map((one) => [one.verdict, one.type !== "Health" && one.time])]);
     isBusy = more.cluster && work.some((one) => !one.end);
     if (next !== gist || Date.now() > due) load(next);
@@ -119,7 +123,7 @@ export function clusterPage(query, namespace, name) {
     const { found: { clusters, ...others }, problem } = await askAll({
       notifiers: missingRight("", "list", "etcdnotifiers") ? null : recordPath("etcdnotifiers"),
       backups: records("etcdbackups", namespace, selection), inspections: records("etcdinspections", namespace, selection),
-      events: records("events", namespace, { fieldSelector: `involvedObject.name=${name},involvedObject.kind=EtcdCluster` }),
+      events: eventsPath(namespace, name),
       clusters: records("etcdclusters", namespace, { fieldSelector: `metadata.name=${name}` }),
     }, { ...more, clusters: [more.cluster] });
     Object.assign(more, others, { cluster: clusters[0] ?? null });
@@ -129,6 +133,19 @@ export function clusterPage(query, namespace, name) {
     if (node.isConnected) update();
   }
   return { title: name, node, update, follows: { namespace, cluster: name } };
+}
+
+/** Whether a finding leaves the state of its cluster as it is. */
+const isNotice = (finding) => finding.severity === "Info" || Boolean(finding.accepted);
+
+/** Such a finding in one line, which unfolds; `unfolded` has the codes of those that the user has opened. */
+function notice({ code, severity, message, accepted }, unfolded, remedy) {
+  const [first, ...details] = headline(message);
+  const ontoggle = ({ currentTarget }) => (currentTarget.open ? unfolded.add(code) : unfolded.delete(code));
+  return h("details", { open: unfolded.has(code), ontoggle },
+    h("summary", first, accepted && h("span.accepted", h("b", `Accepted until ${accepted.until}: `), accepted.reason)),
+    details.map((detail) => h("p", detail)), remedy,
+    h("p.aside", `${words(code)}, ${severity.toLowerCase()}`));
 }
 
 /** The findings that say why the members of a finding are down (`Symptoms.isCause`). */

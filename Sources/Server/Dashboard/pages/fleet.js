@@ -1,7 +1,7 @@
 import { h, fill, part } from "./h.js";
 import { feed } from "./feed.js";
 import { age, now } from "./time.js";
-import { badge, brief, count, gauge, headline, isAtRest, mark, num, pips, size, stateOf, states } from "./parts.js";
+import { badge, brief, count, gauge, headline, isAtRest, mark, num, pips, size, stateOf, states, words } from "./parts.js";
 import { list, nameOf } from "./list.js";
 import { causes, causesOf, fleetMap, work } from "./rail.js";
 import { lossHelp, lossOf } from "./recovery.js";
@@ -87,6 +87,10 @@ const news = (cluster) => cluster.findings?.find((finding) => finding.severity =
 function problem(cluster) {
   const [worst, ...more] = causesOf(cluster);
   if (cluster.state === "Retired") return h("span", cluster.message);
+  const { code, until, reason } = cluster.findings?.find((finding) => finding.accepted)?.accepted ?? {};
+  if (!worst && code && stateOf(cluster) === "OK" && !news(cluster)) {
+    return h("span.aside", { title: reason }, `${words(code)}: accepted until ${until}`);
+  }
   if (!worst) return h("span", stateOf(cluster) === "OK" ? news(cluster)?.message : cluster.message || cluster.phase);
   return h("span", { title: cluster.findings.map((finding) => finding.message).join("\n") }, headline(brief(worst))[0], more.length > 0 && h("span.more", `; ${more.length} more`));
 }

@@ -1,7 +1,7 @@
 // The pages of one cluster: their addresses, and the heading that leads from one to another.
 import { h } from "./h.js";
 
-const pages = [["", "Overview"], ["traffic", "Traffic"], ["keys", "Keys"], ["changes", "Changes"], ["logs", "Logs"]];
+const pages = [["", "Overview"], ["history", "History"], ["traffic", "Traffic"], ["keys", "Keys"], ["changes", "Changes"], ["logs", "Logs"]];
 
 /** The address of a page of a cluster; empty parameters are left out. */
 export function addressOf(namespace, name, page = "", parameters = {}) {

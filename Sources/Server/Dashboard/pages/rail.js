@@ -7,7 +7,7 @@ import { mark, meaning, num, states, stateOf, words } from "./parts.js";
 import { isMigrationOver, isRolloutOver } from "./rules.js";
 
 /** The findings of a cluster that need attention and that no other finding explains. */
-export const causesOf = ({ findings = [] }) => findings.filter((finding) => finding.severity !== "Info" && !finding.cause);
+export const causesOf = ({ findings = [] }) => findings.filter((finding) => finding.severity !== "Info" && !finding.cause && !finding.accepted);
 
 /** The findings of all clusters by code: one cause or many? */
 export function causes(choose) {
