@@ -16,7 +16,7 @@ extension DashboardTests {
             listen(name, ...rest);
         };
         window.fetch = async (url) => {
-            if (String(url).includes("/report?")) {
+            if (String(url).includes("watch=true")) {
                 return new Response(new ReadableStream({ start(stream) { window.stream = stream; } }));
             }
             const found = Object.entries(window.answers).find(([part]) => String(url).includes(part));
@@ -84,34 +84,36 @@ extension DashboardTests {
         #expect(commands == ["ls 'a b'"])
     }
 
-    /// An old check and a missing count are unknown, findings stand among the events, and long names stay distinct.
+    /// An old check and a missing count are unknown, an accepted finding is a notice, and long names stay distinct.
     private static func checkFigures(_ browser: Browser) async throws {
         try await browser.run(
             """
-            const history = [{ verdict: "Healthy", since: "2026-12-18T12:00:00Z", message: "fine again" },
-                { verdict: "Degraded", since: "2026-12-18T10:00:00Z", message: "the disk is slow" }]
-                .map((run) => ({ ...run, until: run.since }));
             window.answers["/etcdinspections?"] = [{ metadata: { name: "c" }, spec: { type: "Checkup" }, status: {
-                history, checks: [{ name: "raft", verdict: "Healthy", message: "0 writes wait" }],
+                checks: [{ name: "raft", verdict: "Healthy", message: "0 writes wait" }],
                 connections: [{ member: "c000-0", message: "its machine is silent" }],
             } }];
-            window.answers["/events?"] = [{ reason: "Started", message: "event", lastTimestamp: "2026-12-18T11:00:00Z" }];
+            window.answers["/report?since"] = [{ label: "Warning", message: "slow", time: "2026-12-18T10:00:00Z" },
+                { label: "Change", message: "resized", time: "2026-12-18T11:00:00Z" }];
             return visit("#/clusters/default/c000");
             """)
         try await browser.run(
             """
             report(1, 1, { inspections: [{ name: "c", type: "Checkup", verdict: "Unknown", stale: true }],
-                findings: [{ code: "Late", severity: "Warning", message: "open", since: "2026-12-18T13:00:00Z" }] });
+                findings: [{ code: "Late", severity: "Warning", message: "open" },
+                    { code: "Old", severity: "Warning", message: "old",
+                        accepted: { code: "Old", reason: "<b>soon</b>", until: "2027-03-31" } }] });
             """)
         try await browser.wait(for: "0 writes wait")
         let texts = try await browser.run(
             """
             const all = (selector) => [...document.querySelectorAll(selector)].map((one) => one.innerText);
-            return [all(".checks .state"), all("[aria-label=Connections] td"), all(".events .text")];
+            return [all(".checks .state"), all("[aria-label=Connections] td"), all(".events .text"),
+                all(".findings h2"), all(".notices .accepted")];
             """)
         #expect(
             texts == [
-                ["Unknown"], ["unknown", "its machine is silent"], ["open", "fine again", "event", "the disk is slow"],
+                ["Unknown"], ["unknown", "its machine is silent"], ["resized", "slow"], ["open"],
+                ["Accepted until 2027-03-31: <b>soon</b>"],
             ])
         let names = try await use(
             "keytree.js",
@@ -251,8 +253,8 @@ extension DashboardTests {
     private static func checkFailures(_ browser: Browser) async throws {
         try await browser.run(
             """
-            window.answers["/events?"] = [
-                { reason: "Started", message: "the first event", lastTimestamp: new Date().toISOString() }];
+            window.answers["/report?since"] = [
+                { label: "Change", message: "the first event", time: new Date().toISOString() }];
             return visit("#/clusters/default/c000");
             """)
         try await browser.run("report(1)")

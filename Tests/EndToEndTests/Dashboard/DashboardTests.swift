@@ -35,6 +35,7 @@ struct DashboardTests {
                 #expect(try await browser.run("return location.hash") == "#/")
                 try await Self.checkLabels(browser, fixture)
                 try await Self.checkCluster(browser)
+                try await Self.checkHistory(browser, fixture)
                 try await Self.checkChanges(browser, fixture)
                 try await Self.checkMachines(browser, fixture)
                 try await Self.checkKeys(browser, fixture)
@@ -74,7 +75,9 @@ struct DashboardTests {
         try await browser.wait(for: "orders-2")
         try await browser.wait(for: hostile)
         try await browser.wait(for: "Any point in time from")
-        try await browser.wait(for: "Planned")
+        try await eventually("the newest entries of the history are listed") {
+            try await browser.run("return Boolean(document.querySelector('.events li'))") == true
+        }
         try await eventually("a chart has a line", timeout: .seconds(120)) {
             try await browser.run("return Boolean(document.querySelector('.trend .series')?.getAttribute('d'))") == true
         }
@@ -87,6 +90,25 @@ struct DashboardTests {
             try await browser.run("location.hash = arguments[0]", .string(page))
             try await browser.wait(for: page == "#/migrations" ? "No migration is in progress" : "orders")
         }
+    }
+
+    /// The history of a cluster and that of the fleet show a change, whose text stays text.
+    private static func checkHistory(_ browser: Browser, _ fixture: ControllerFixture) async throws {
+        let patch: Value = ["metadata": ["annotations": ["note": .string(hostile)]]]
+        try await fixture.succeed("patch", "ec", "orders", "-p", patch.json)
+        try await eventually("the history has the change") {
+            try await fixture.succeed("report", "--since", "1h", "-o", "html").contains("&lt;img src=x onerror")
+        }
+        for page in ["#/clusters/default/orders/history?since=1h", "#/history"] {
+            try await browser.run(
+                "document.querySelector('.history')?.remove(); location.hash = arguments[0]", .string(page))
+            try await browser.wait(for: "Figures of each cluster")
+            try await browser.wait(for: hostile)
+            #expect(try await browser.run("return Boolean(document.querySelector('.lane .sign-change'))") == true)
+            #expect(try await browser.run("return document.querySelectorAll('.history img').length") == 0)
+        }
+        try await browser.run("location.hash = '#/'")
+        try await browser.wait(for: "3 of 3 voting members serve")
     }
 
     /// The same write succeeds from the dashboard and is refused from a page of another port.

@@ -12,7 +12,7 @@ public struct PeriodPage: Sendable {
         ("No quorum", "too few members worked together, so the cluster could not serve its clients."),
         ("No writes", "the cluster did not accept new data."),
         ("Unknown", "the state was not observed. The other figures leave this time out."),
-        ("Worst exposure", "the most recent data that would have been lost if all members had failed."),
+        ("Worst exposure", "how much recent data a failure of all members would have lost at the worst moment."),
         ("Trial restores", "tests that prove that a backup can be restored."),
     ]
 
@@ -99,7 +99,8 @@ public struct PeriodPage: Sendable {
 
     private static func table(_ titles: [String], _ rows: [PageNode]) -> PageNode {
         let head: PageNode = PageNode(.tr, "", titles.map { PageNode(.th, with: [.scope: "col"], [.text($0)]) })
-        return PageNode(.div, "wide", [PageNode(.table, "", [PageNode(.thead, "", [head]), PageNode(.tbody, "", rows)])])
+        return PageNode(
+            .div, "wide", [PageNode(.table, "", [PageNode(.thead, "", [head]), PageNode(.tbody, "", rows)])])
     }
 }
 

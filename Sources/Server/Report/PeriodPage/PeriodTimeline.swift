@@ -33,7 +33,9 @@ struct PeriodTimeline {
     var section: PageNode? {
         let byCluster: [[String]: [PeriodEntry]] = Dictionary(grouping: report.entries) { [$0.namespace, $0.cluster] }
         let general: [PeriodEntry] = report.entries.filter(\.cluster.isEmpty)
-        let all: [Lane] = report.clusters.map { Lane(title: $0.subject, entries: byCluster[[$0.namespace, $0.name]] ?? []) }
+        let all: [Lane] = report.clusters.map {
+            Lane(title: $0.subject, entries: byCluster[[$0.namespace, $0.name]] ?? [])
+        }
         // An empty lane says that nothing happened, which is known only if no entry was left out.
         let isWhole: Bool = all.count <= Self.laneLimit && report.omittedEntries == 0
         let busy: [Lane] = isWhole ? all : all.filter { !$0.entries.isEmpty }
@@ -73,14 +75,16 @@ struct PeriodTimeline {
         return stride(from: first, through: start.secondsSinceEpoch + length, by: Int(step)).map { second in
             let time: Timestamp = Timestamp(secondsSinceEpoch: second)
             let text: Substring =
-                second % Self.day == 0 ? time.pageText.prefix(10) : time.pageText.dropFirst(11).prefix(step < 60 ? 8 : 5)
+                second % Self.day == 0
+                ? time.pageText.prefix(10) : time.pageText.dropFirst(11).prefix(step < 60 ? 8 : 5)
             return (place: place(time), text: String(text))
         }
     }
 
     private var axis: PageNode {
         let texts: [PageNode] = ticks.map {
-            PageNode(.text, $0.place > 9500 ? "last" : "", with: [.x: Self.percent($0.place), .y: "12"], [.text($0.text)])
+            PageNode(
+                .text, $0.place > 9500 ? "last" : "", with: [.x: Self.percent($0.place), .y: "12"], [.text($0.text)])
         }
         let scale: PageNode = PageNode(.svg, with: [.height: "17"], texts)
         return PageNode(.div, "lane scale", [PageNode(.span, text: "UTC"), scale])

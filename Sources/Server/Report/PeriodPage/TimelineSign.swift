@@ -45,7 +45,7 @@ enum TimelineSign: String, CaseIterable, Sendable {
         switch self {
         case .unknown: "Unknown"
         case .planned: "Planned work"
-        case .info: "Notice"
+        case .info: "Info"
         case .warning: "Warning"
         case .critical: "Critical"
         case .work: "Action of the controller"
