@@ -8,12 +8,12 @@ import { shell } from "./rules.js";
 
 const periods = [["1h", "1 hour"], ["12h", "12 hours"], ["24h", "24 hours"], ["168h", "7 days"], ["720h", "30 days"],
   ["2160h", "90 days"]];
-/** The elements and attributes of `PageNode`. None runs, loads or links anything. */
+/** The elements and attributes of `MarkupNode`. None runs, loads or links anything. */
 const htmlTags = /^(div|section|h2|p|ul|li|b|span|table|thead|tbody|tr|th|td)$/;
 const svgTags = /^(svg|defs|pattern|rect|line|path|text|title)$/;
 const attributeNames = /^(class|id|role|scope|aria-label|[xy][12]?|d|width|height|patternUnits)$/;
 
-/** Creates the elements of a `PageNode`, which is a text or [tag, attributes, ...children]. */
+/** Creates the elements of a `MarkupNode`, which is a text or [tag, attributes, ...children]. */
 function build(node) {
   if (!Array.isArray(node)) return String(node);
   const [tag, attributes, ...children] = node;

@@ -44,7 +44,7 @@ extension PeriodPage {
         .history .sample { margin-right: 6px; vertical-align: -1px; }
         .history .key { display: flex; flex-wrap: wrap; gap: 2px 16px; margin: .5rem 0 .2rem; break-before: avoid; }
         .history :is(.key, .terms, thead) { font-size: .9rem; }
-        .history .terms { margin-top: .6rem; break-inside: avoid; }
+        .history .terms { margin-bottom: .5rem; break-inside: avoid; break-after: avoid; }
         .history .wide { overflow-x: auto; }
         .history table { border-collapse: collapse; width: 100%; white-space: normal; }
         .history :is(th, td) { text-align: left; vertical-align: baseline; padding: .3rem .9rem .3rem 0;
@@ -66,6 +66,9 @@ extension PeriodPage {
           .history .entries td { border: 0; padding-block: 0; min-width: 0; }
           .history .what { width: 100%; }
         }
-        @media print { .history .wide { overflow: visible; } }
+        @media print {
+          .history .wide { overflow: visible; }
+          .history .totals :is(th, td) { font-size: .85rem; padding-block: .1rem; }
+        }
         """
 }

@@ -23,7 +23,7 @@ public struct PeriodPage: Sendable {
     /// The page as one HTML file.
     public var html: String {
         var title: String = ""
-        PageNode(.title, text: "etcd report, \(period)").write(to: &title)
+        MarkupNode(.title, text: "etcd report, \(period)").write(to: &title)
         var body: String = ""
         for part in parts { part.write(to: &body) }
         return """
@@ -49,58 +49,61 @@ public struct PeriodPage: Sendable {
             """
     }
 
-    /// The page for the dashboard, which creates the elements itself: `items` has one `PageNode` for each part.
+    /// The page for the dashboard, which creates the elements itself: `items` has one `MarkupNode` for each part.
     public var encoded: Value { ["items": .array(parts.map(\.encoded))] }
 
     private var period: String { "\(report.since.pageText) to \(report.until.pageText) UTC" }
 
-    private var parts: [PageNode] {
-        let lead: [PageNode] = [PageNode(.p, "dates", text: period), PageNode(.p, "sentence", text: report.summary)]
-        let notes: [PageNode] = report.notes.map { PageNode(.p, "note", text: $0) }
-        return [PageNode(.section, "lead", lead + notes), PeriodTimeline(report).section, entries, figures]
+    private var parts: [MarkupNode] {
+        let lead: [MarkupNode] = [
+            MarkupNode(.p, "dates", text: period), MarkupNode(.p, "sentence", text: report.summary),
+        ]
+        let notes: [MarkupNode] = report.notes.map { MarkupNode(.p, "note", text: $0) }
+        return [MarkupNode(.section, "lead", lead + notes), PeriodTimeline(report).section, entries, figures]
             .compactMap(\.self)
     }
 
-    private var entries: PageNode? {
+    private var entries: MarkupNode? {
         guard !report.entries.isEmpty else { return nil }
-        let rows: [PageNode] = report.entries.map { entry in
+        let rows: [MarkupNode] = report.entries.map { entry in
             let sign: TimelineSign = TimelineSign(entry)
-            let details: [PageNode] = entry.details.map { PageNode(.div, "detail", text: $0) }
-            return PageNode(
+            let details: [MarkupNode] = entry.details.map { MarkupNode(.div, "detail", text: $0) }
+            return MarkupNode(
                 .tr, "is-\(entry.label.rawValue.lowercased())",
                 [
-                    PageNode(.td, "when", text: entry.when), PageNode(.td, "subject", text: entry.subject),
-                    PageNode(.td, "label", [sign.sample, .text(entry.label.rawValue)]),
-                    PageNode(.td, "lasted", text: entry.lasted),
-                    PageNode(.td, "what", [PageNode(.div, "message", text: entry.message)] + details),
+                    MarkupNode(.td, "when", text: entry.when), MarkupNode(.td, "subject", text: entry.subject),
+                    MarkupNode(.td, "label", [sign.sample, .text(entry.label.rawValue)]),
+                    MarkupNode(.td, "lasted", text: entry.lasted),
+                    MarkupNode(.td, "what", [MarkupNode(.div, "message", text: entry.message)] + details),
                 ])
         }
-        let table: PageNode = Self.table(["Time (UTC)", "Cluster", "Type", "Duration", "What happened"], rows)
-        return PageNode(.section, "entries", [PageNode(.h2, text: "Incidents and changes"), table])
+        let table: MarkupNode = Self.table(["Time (UTC)", "Cluster", "Type", "Duration", "What happened"], rows)
+        return MarkupNode(.section, "entries", [MarkupNode(.h2, text: "Incidents and changes"), table])
     }
 
-    private var figures: PageNode? {
+    private var figures: MarkupNode? {
         guard !report.clusters.isEmpty else { return nil }
-        let rows: [PageNode] = report.clusters.map { cluster in
-            let name: PageNode = PageNode(.th, "subject", with: [.scope: "row"], [.text(cluster.subject)])
-            let state: PageNode = PageNode(.td, "label", text: cluster.state.rawValue)
-            return PageNode(
+        let rows: [MarkupNode] = report.clusters.map { cluster in
+            let name: MarkupNode = MarkupNode(.th, "subject", with: [.scope: "row"], [.text(cluster.subject)])
+            let state: MarkupNode = MarkupNode(.td, "label", text: cluster.state.rawValue)
+            return MarkupNode(
                 .tr, "is-\(cluster.state.rawValue.lowercased())",
-                [name, state] + cluster.cells.map { PageNode(.td, text: $0) })
+                [name, state] + cluster.cells.map { MarkupNode(.td, text: $0) })
         }
-        let terms: [PageNode] = Self.terms.map { PageNode(.li, "", [PageNode(.b, text: "\($0): "), .text($1)]) }
-        return PageNode(
+        let terms: [MarkupNode] = Self.terms.map { MarkupNode(.li, "", [MarkupNode(.b, text: "\($0): "), .text($1)]) }
+        return MarkupNode(
             .section, "totals",
             [
-                PageNode(.h2, text: "Figures of each cluster"),
-                Self.table(["Cluster", "Worst state"] + PeriodCluster.columns, rows), PageNode(.ul, "terms", terms),
+                MarkupNode(.h2, text: "Figures of each cluster"),
+                MarkupNode(.ul, "terms", terms),
+                Self.table(["Cluster", "Worst state"] + PeriodCluster.columns, rows),
             ])
     }
 
-    private static func table(_ titles: [String], _ rows: [PageNode]) -> PageNode {
-        let head: PageNode = PageNode(.tr, "", titles.map { PageNode(.th, with: [.scope: "col"], [.text($0)]) })
-        return PageNode(
-            .div, "wide", [PageNode(.table, "", [PageNode(.thead, "", [head]), PageNode(.tbody, "", rows)])])
+    private static func table(_ titles: [String], _ rows: [MarkupNode]) -> MarkupNode {
+        let head: MarkupNode = MarkupNode(.tr, "", titles.map { MarkupNode(.th, with: [.scope: "col"], [.text($0)]) })
+        return MarkupNode(
+            .div, "wide", [MarkupNode(.table, "", [MarkupNode(.thead, "", [head]), MarkupNode(.tbody, "", rows)])])
     }
 }
 

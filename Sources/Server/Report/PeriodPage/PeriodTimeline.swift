@@ -1,6 +1,8 @@
 import Model
 
-/// The drawing of a period, with a lane for each cluster. Places are percentages, so it fits every screen and paper.
+/// The drawing of a period, with a lane for each cluster.
+///
+/// Places are percentages, so it fits every screen and paper.
 struct PeriodTimeline {
     private struct Lane {
         let title: String
@@ -30,7 +32,7 @@ struct PeriodTimeline {
     }
 
     /// Nil if there is nothing to draw.
-    var section: PageNode? {
+    var section: MarkupNode? {
         let byCluster: [[String]: [PeriodEntry]] = Dictionary(grouping: report.entries) { [$0.namespace, $0.cluster] }
         let general: [PeriodEntry] = report.entries.filter(\.cluster.isEmpty)
         let all: [Lane] = report.clusters.map {
@@ -54,11 +56,11 @@ struct PeriodTimeline {
         let own: [PeriodEntry] = general.filter { $0.type != .unknown }
         if !own.isEmpty || lanes.isEmpty && !unwatched.isEmpty { lanes.append(Lane(title: "controller", entries: own)) }
         guard !lanes.isEmpty else { return nil }
-        let rows: [PageNode] = lanes.map { draw($0, unwatched: unwatched) }
-        return PageNode(
+        let rows: [MarkupNode] = lanes.map { draw($0, unwatched: unwatched) }
+        return MarkupNode(
             .section, "lanes",
-            [PageNode(.h2, text: "Timeline"), TimelineSign.patterns, axis] + rows + [legend]
-                + notes.map { PageNode(.p, "note", text: $0) })
+            [MarkupNode(.h2, text: "Timeline"), TimelineSign.patterns, axis] + rows + [legend]
+                + notes.map { MarkupNode(.p, "note", text: $0) })
     }
 
     /// The place of a time, in hundredths of a percent.
@@ -81,19 +83,19 @@ struct PeriodTimeline {
         }
     }
 
-    private var axis: PageNode {
-        let texts: [PageNode] = ticks.map {
-            PageNode(
+    private var axis: MarkupNode {
+        let texts: [MarkupNode] = ticks.map {
+            MarkupNode(
                 .text, $0.place > 9500 ? "last" : "", with: [.x: Self.percent($0.place), .y: "12"], [.text($0.text)])
         }
-        let scale: PageNode = PageNode(.svg, with: [.height: "17"], texts)
-        return PageNode(.div, "lane scale", [PageNode(.span, text: "UTC"), scale])
+        let scale: MarkupNode = MarkupNode(.svg, with: [.height: "17"], texts)
+        return MarkupNode(.div, "lane scale", [MarkupNode(.span, text: "UTC"), scale])
     }
 
-    private func draw(_ lane: Lane, unwatched: [PeriodEntry]) -> PageNode {
-        var shapes: [PageNode] = ticks.map {
+    private func draw(_ lane: Lane, unwatched: [PeriodEntry]) -> MarkupNode {
+        var shapes: [MarkupNode] = ticks.map {
             let x: String = Self.percent($0.place)
-            return PageNode(.line, "rule", with: [.x1: x, .x2: x, .y1: "0", .y2: "100%"])
+            return MarkupNode(.line, "rule", with: [.x1: x, .x2: x, .y1: "0", .y2: "100%"])
         }
         if report.knownSince > start {
             shapes.append(TimelineSign.unknown.draw(x: "0", width: Self.percent(place(report.knownSince)), []))
@@ -106,34 +108,34 @@ struct PeriodTimeline {
             if !matching.isEmpty { counts.append("\(sign.meaning): \(matching.count)") }
         }
         let text: String = counts.isEmpty ? "No entries" : counts.reversed().joined(separator: ", ")
-        let picture: PageNode = PageNode(
+        let picture: MarkupNode = MarkupNode(
             .svg, with: [.height: TimelineSign.laneHeight, .role: "img", .label: text], shapes)
-        return PageNode(.div, "lane", [PageNode(.span, text: lane.title), picture])
+        return MarkupNode(.div, "lane", [MarkupNode(.span, text: lane.title), picture])
     }
 
-    private func draw(_ entry: PeriodEntry, as sign: TimelineSign) -> PageNode {
+    private func draw(_ entry: PeriodEntry, as sign: TimelineSign) -> MarkupNode {
         let lasted: String = entry.lasted.isEmpty ? "" : " (\(entry.lasted))"
-        let tip: [PageNode] = [PageNode(.title, text: "\(entry.when)\(lasted): \(entry.message)")]
+        let tip: [MarkupNode] = [MarkupNode(.title, text: "\(entry.when)\(lasted): \(entry.message)")]
         let begin: Int64 = place(entry.time)
         guard !sign.isMark else { return sign.draw(x: Self.percent(begin), width: "0", tip) }
         let end: Int64 = place(entry.end ?? (entry.isContinuing ? report.until : entry.time))
         let width: Int64 = max(end - begin, Self.leastWidth)
-        let bar: PageNode = sign.draw(x: Self.percent(min(begin, 10000 - width)), width: Self.percent(width), tip)
+        let bar: MarkupNode = sign.draw(x: Self.percent(min(begin, 10000 - width)), width: Self.percent(width), tip)
         // A full bar would turn a few short outages into a long one.
-        return entry.count > 1 ? PageNode(.svg, "repeated", [bar]) : bar
+        return entry.count > 1 ? MarkupNode(.svg, "repeated", [bar]) : bar
     }
 
     /// Explains the signs that the report has.
-    private var legend: PageNode {
+    private var legend: MarkupNode {
         var used: Set<TimelineSign> = Set(report.entries.map { TimelineSign($0) })
         if report.knownSince > start { used.insert(.unknown) }
-        var items: [PageNode] = TimelineSign.allCases.reversed().filter(used.contains).map {
-            PageNode(.li, "", [$0.sample, .text($0.meaning)])
+        var items: [MarkupNode] = TimelineSign.allCases.reversed().filter(used.contains).map {
+            MarkupNode(.li, "", [$0.sample, .text($0.meaning)])
         }
         if report.entries.contains(where: { $0.count > 1 && !TimelineSign($0).isMark }) {
-            let sample: PageNode = PageNode(.span, "repeated", [TimelineSign.critical.sample])
-            items.append(PageNode(.li, "", [sample, "Repeated, with pauses"]))
+            let sample: MarkupNode = MarkupNode(.span, "repeated", [TimelineSign.critical.sample])
+            items.append(MarkupNode(.li, "", [sample, "Repeated, with pauses"]))
         }
-        return PageNode(.ul, "key", items + [PageNode(.li, text: "An empty lane means that nothing was recorded.")])
+        return MarkupNode(.ul, "key", items + [MarkupNode(.li, text: "An empty lane means that nothing was recorded.")])
     }
 }

@@ -29,16 +29,16 @@ enum TimelineSign: String, CaseIterable, Sendable {
     static let laneHeight: String = "36"
 
     /// The patterns that the style sheet fills signs with.
-    static let patterns: PageNode = {
-        func pattern(_ name: String, _ outline: String) -> PageNode {
-            PageNode(
+    static let patterns: MarkupNode = {
+        func pattern(_ name: String, _ outline: String) -> MarkupNode {
+            MarkupNode(
                 .pattern, with: [.id: "history-\(name)", .width: "5", .height: "5", .patternUnits: "userSpaceOnUse"],
-                [PageNode(.path, "ink-\(name)", with: [.d: outline])])
+                [MarkupNode(.path, "ink-\(name)", with: [.d: outline])])
         }
-        let all: [PageNode] = [
+        let all: [MarkupNode] = [
             pattern("unknown", "M1.5 1.5h1.4v1.4H1.5z"), pattern("warning", "M-1 1l2-2M0 5l5-5M4 6l2-2"),
         ]
-        return PageNode(.svg, "patterns", with: [.width: "0", .height: "0"], [PageNode(.defs, "", all)])
+        return MarkupNode(.svg, "patterns", with: [.width: "0", .height: "0"], [MarkupNode(.defs, "", all)])
     }()
 
     var meaning: String {
@@ -54,21 +54,22 @@ enum TimelineSign: String, CaseIterable, Sendable {
     }
 
     /// The sign by itself, for the legend and the list.
-    var sample: PageNode {
-        let shape: PageNode =
+    var sample: MarkupNode {
+        let shape: MarkupNode =
             outline == nil
             ? bar(x: "1", width: "14", y: self == .info ? 5 : 1, height: self == .info ? 2 : 10, [])
             : draw(x: "8", width: "0", [])
-        return PageNode(.svg, "sample", with: [.width: "16", .height: "12"], [shape])
+        return MarkupNode(.svg, "sample", with: [.width: "16", .height: "12"], [shape])
     }
 
     /// Whether the sign marks a moment, and has no width.
     var isMark: Bool { outline != nil }
 
     /// Draws the sign in a lane.
-    func draw(x: String, width: String, _ children: [PageNode]) -> PageNode {
+    func draw(x: String, width: String, _ children: [MarkupNode]) -> MarkupNode {
         if let outline {
-            return PageNode(.svg, with: [.x: x], [PageNode(.path, "sign-\(rawValue)", with: [.d: outline], children)])
+            return MarkupNode(
+                .svg, with: [.x: x], [MarkupNode(.path, "sign-\(rawValue)", with: [.d: outline], children)])
         }
         let (y, height): (Int, Int) =
             switch self {
@@ -80,8 +81,8 @@ enum TimelineSign: String, CaseIterable, Sendable {
         return bar(x: x, width: width, y: y, height: height, children)
     }
 
-    private func bar(x: String, width: String, y: Int, height: Int, _ children: [PageNode]) -> PageNode {
-        PageNode(.rect, "sign-\(rawValue)", with: [.x: x, .y: "\(y)", .width: width, .height: "\(height)"], children)
+    private func bar(x: String, width: String, y: Int, height: Int, _ children: [MarkupNode]) -> MarkupNode {
+        MarkupNode(.rect, "sign-\(rawValue)", with: [.x: x, .y: "\(y)", .width: width, .height: "\(height)"], children)
     }
 
     private var outline: String? {

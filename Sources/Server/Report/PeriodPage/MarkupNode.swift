@@ -3,8 +3,10 @@ import Model
 /// A part of a page: an element or a text.
 ///
 /// Names of elements and attributes are literals of this program, so users' text can only become a text or a value.
-enum PageNode: Sendable, ExpressibleByStringInterpolation {
-    /// The elements that a page may have. None runs, loads or links anything; `history.js` accepts the same ones.
+enum MarkupNode: Sendable, ExpressibleByStringInterpolation {
+    /// The elements that a page may have.
+    ///
+    /// None runs, loads or links anything; `history.js` accepts the same ones.
     enum Tag: String, Sendable {
         case div, section, h2, p, ul, li, b, span, table, thead, tbody, tr, th, td
         case svg, defs, pattern, rect, line, path, text, title
@@ -18,7 +20,7 @@ enum PageNode: Sendable, ExpressibleByStringInterpolation {
     }
 
     case text(String)
-    case element(Tag, [(name: Attribute, value: String)], [PageNode])
+    case element(Tag, [(name: Attribute, value: String)], [MarkupNode])
 
     init(stringLiteral text: String) {
         self = .text(text)
@@ -27,7 +29,7 @@ enum PageNode: Sendable, ExpressibleByStringInterpolation {
     /// Creates an element; `classes` are separated by spaces.
     init(
         _ tag: Tag, _ classes: String = "", with attributes: KeyValuePairs<Attribute, String> = [:],
-        _ children: [PageNode] = []
+        _ children: [MarkupNode] = []
     ) {
         let first: [(name: Attribute, value: String)] = classes.isEmpty ? [] : [(.class, classes)]
         self = .element(tag, first + attributes.map { (name: $0.key, value: $0.value) }, children)
