@@ -28,10 +28,7 @@ public enum FleetMetrics {
             let fleet: Fleet = Fleet(clusters.filter { !$0.isDrill }, inspections)
             let ofRecords: [MetricFamily] = families(of: fleet, at: .now)
             let problems: [Problem] = await collected?.problems ?? []
-            let ofFindings: [MetricFamily] = [
-                findingFamily(fleet, await board.reports), problemFamily(fleet, problems),
-            ]
-            return ofRecords + ofFindings
+            return ofRecords + findingFamilies(fleet, await board.reports, problems)
                 + MigrationMetrics.families(migrations) + NotifierMetrics.families(notifiers)
                 + TrafficBoard.families(gateways, at: .now)
                 + WaveMetrics.families((try? await store.readable(EtcdRollout.self).objects) ?? [])
@@ -47,7 +44,7 @@ public enum FleetMetrics {
         problems: [Problem] = [], at now: Timestamp
     ) -> [MetricFamily] {
         let fleet: Fleet = Fleet(clusters, inspections)
-        return families(of: fleet, at: now) + [findingFamily(fleet, reports), problemFamily(fleet, problems)]
+        return families(of: fleet, at: now) + findingFamilies(fleet, reports, problems)
     }
 
     private struct Fleet {
@@ -309,21 +306,45 @@ public enum FleetMetrics {
     }
 
     /// The findings of inspections, and those that the report itself makes, such as a lost backup.
-    private static func findingFamily(_ fleet: Fleet, _ reports: [ClusterReport]) -> MetricFamily {
+    private static func findingFamilies(_ fleet: Fleet, _ reports: [ClusterReport], _ problems: [Problem])
+        -> [MetricFamily]
+    {
         var samples: [MetricSample] = []
-        for cluster in fleet.awake {
-            for inspection in cluster.inspections where !inspection.status.findings.isEmpty {
-                samples += findingSamples(inspection.status.findings, of: cluster, by: inspection.metadata.name)
-            }
-        }
+        var acceptedSamples: [MetricSample] = []
+        var accepted: [ObjectIdentifier: [FindingCode: Severity]] = [:]
         for index in reports.indices {
             guard let cluster = fleet[reports[index].namespace, reports[index].name] else { continue }
-            let own: [Finding] = reports[index].findings.compactMap { $0.inspection.isEmpty ? $0.finding : nil }
+            let own: [Finding] = reports[index].findings.compactMap {
+                $0.inspection.isEmpty && !$0.isAccepted ? $0.finding : nil
+            }
             samples += findingSamples(own, of: cluster, by: "")
+            let codes: [FindingCode: Severity] = reports[index].acceptedCodes
+            guard !codes.isEmpty else { continue }
+            accepted[ObjectIdentifier(cluster)] = codes
+            acceptedSamples += codes.sorted { $0.key.rawValue < $1.key.rawValue }.map { code, severity in
+                MetricSample(level(of: severity), of: cluster.labels, ["code": code.rawValue])
+            }
         }
-        return MetricFamily(
-            "lodestone_finding",
-            "Open findings of a cluster by code: 1 for information, 2 for a warning, 3 if critical.", samples: samples)
+        var ofInspections: [MetricSample] = []
+        for cluster in fleet.awake {
+            for inspection in cluster.inspections where !inspection.status.findings.isEmpty {
+                let counting: [Finding] = inspection.status.findings.filter {
+                    accepted[ObjectIdentifier(cluster)]?[$0.code] == nil
+                }
+                ofInspections += findingSamples(counting, of: cluster, by: inspection.metadata.name)
+            }
+        }
+        return [
+            MetricFamily(
+                "lodestone_finding",
+                "Open findings of a cluster by code: 1 for information, 2 for a warning, 3 if critical.",
+                samples: ofInspections + samples),
+            problemFamily(fleet, problems),
+            MetricFamily(
+                "lodestone_accepted_finding",
+                "Findings that the spec accepts, which lodestone_finding and lodestone_problem leave out.",
+                samples: acceptedSamples),
+        ]
     }
 
     private static func findingSamples(_ findings: [Finding], of cluster: MeasuredCluster, by inspection: String)

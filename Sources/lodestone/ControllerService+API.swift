@@ -4,6 +4,7 @@ import Build
 import Controller
 import ControllerRuntime
 import EtcdStore
+import Inspectors
 import KeyRestore
 import Model
 import Hosts
@@ -34,7 +35,8 @@ extension ControllerService {
         options.programCommit = Version.commit
         options.findings = {
             let all: [[Finding]?] = [
-                watch?.findings, current.findings, audit?.findings, basis.held.findings, basis.selfBackup?.findings,
+                basis.selfWatch.findings, watch?.findings, current.findings, audit?.findings, basis.held.findings,
+                basis.selfBackup?.findings,
             ]
             return all.flatMap { $0 ?? [] }
         }
@@ -109,6 +111,10 @@ extension ControllerService {
                 guard let lag = ControllerWatch.lag(of: store) else { return nil }
                 let age = store.standing?.age.map { "\($0.components.seconds) s old" } ?? "of unknown age"
                 return "the records are \(age): \(lag)"
+            },
+            // Users need the API of the only controller to read the report that names the problem.
+            ReadinessCheck("writes", isAdvisory: true) {
+                basis.selfWatch.findings.first(where: \.code.stopsStoring)?.message
             },
             ReadinessCheck("store") {
                 do {

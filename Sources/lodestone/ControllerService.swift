@@ -40,6 +40,7 @@ struct ControllerService {
         let formerLeaders: FormerLeaders?
         let releases: ReleaseShelf
         let held: HeldRecords
+        let selfWatch: SelfWatch
         /// Nil without `--self-backup`.
         var fixedSelfBackup: SelfBackupKeeper?
         /// Nil with `--self-backup`, and for one of several controllers.
@@ -140,7 +141,8 @@ struct ControllerService {
             formerLeaders: others,
             releases: ReleaseShelf(in: data + "/releases", store: store, logger: logger) {
                 await others?.shelves() ?? []
-            }, held: HeldRecords(in: store))
+            }, held: HeldRecords(in: store),
+            selfWatch: SelfWatch(directory: data, store: store, name: election?.name))
         basis.heartbeat = try command.heartbeatFile.map(heartbeat)
         try await addSelfBackup(to: &basis, credentials) {
             guard let election else { return formerTerm }
@@ -175,7 +177,7 @@ struct ControllerService {
         try await Manager(
             parts + [
                 services.profileSweeper(logger: logger), TrendSweeper(services.trends, store: store, logger: logger),
-                basis.releases, APIComponent(server: server),
+                basis.releases, basis.selfWatch, APIComponent(server: server),
             ], logger: logger
         ).run()
         await audit?.close()

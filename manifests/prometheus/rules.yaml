@@ -52,6 +52,7 @@ groups:
         expr: |
           max without (instance, pod) (lodestone_cluster_members_ready < lodestone_cluster_members)
             and on (namespace, cluster) lodestone_cluster_phase{phase="Degraded"}
+            unless on (namespace, cluster) lodestone_accepted_finding{code="ClusterDegraded"}
             unless on (namespace, cluster) lodestone_finding{code=~"AccessRefused|QuorumAtRisk"} == 3
         for: 10m
         keep_firing_for: 5m
@@ -110,7 +111,9 @@ groups:
           runbook_url: "docs/reference.md#metricsunavailable"
 
       - alert: EtcdQuotaNearlyUsed
-        expr: max without (instance, pod) (lodestone_member_db_size_bytes / lodestone_member_quota_bytes) > 0.7
+        expr: |
+          max without (instance, pod) (lodestone_member_db_size_bytes / lodestone_member_quota_bytes) > 0.7
+            unless on (namespace, cluster) lodestone_accepted_finding{code="QuotaNearlyUsed"}
         for: 10m
         keep_firing_for: 5m
         labels: {severity: warning}
@@ -120,7 +123,9 @@ groups:
           runbook_url: "docs/troubleshooting.md#quotanearlyused"
 
       - alert: EtcdQuotaAlmostFull
-        expr: max without (instance, pod) (lodestone_member_db_size_bytes / lodestone_member_quota_bytes) > 0.85
+        expr: |
+          max without (instance, pod) (lodestone_member_db_size_bytes / lodestone_member_quota_bytes) > 0.85
+            unless on (namespace, cluster) lodestone_accepted_finding{code="QuotaNearlyUsed"}
         for: 1m
         keep_firing_for: 5m
         labels: {severity: critical}
@@ -130,7 +135,9 @@ groups:
           runbook_url: "docs/troubleshooting.md#quotanearlyused"
 
       - alert: EtcdChangeStopped
-        expr: max without (instance, pod) (lodestone_cluster_change_stopped) == 1
+        expr: |
+          max without (instance, pod) (lodestone_cluster_change_stopped) == 1
+            unless on (namespace, cluster) lodestone_accepted_finding{code=~"ChangeFailing|WorkStopped"}
         for: 5m
         keep_firing_for: 5m
         labels: {severity: warning}
@@ -140,7 +147,9 @@ groups:
           runbook_url: "docs/troubleshooting.md#changefailing"
 
       - alert: EtcdBackupsFail
-        expr: max without (instance, pod) (lodestone_backup_failures) >= 2
+        expr: |
+          max without (instance, pod) (lodestone_backup_failures) >= 2
+            unless on (namespace, cluster) lodestone_accepted_finding{code="BackupFailing"}
         for: 5m
         keep_firing_for: 5m
         labels: {severity: warning}
@@ -164,7 +173,9 @@ groups:
           runbook_url: "docs/troubleshooting.md#backupoverdue"
 
       - alert: EtcdTrialRestoreFailed
-        expr: max without (instance, pod) (lodestone_backup_drill_failed) == 1
+        expr: |
+          max without (instance, pod) (lodestone_backup_drill_failed) == 1
+            unless on (namespace, cluster) lodestone_accepted_finding{code="DrillFailed"}
         keep_firing_for: 5m
         labels: {severity: critical}
         annotations:
@@ -227,6 +238,7 @@ groups:
         expr: |
           max without (instance, pod) (lodestone_gateway_instances_ready) == 0
             and on (namespace, cluster) lodestone_cluster_phase{phase=~"Degraded|Running"}
+            unless on (namespace, cluster) lodestone_accepted_finding{code="GatewayDown"}
         for: 2m
         keep_firing_for: 5m
         labels: {severity: critical}

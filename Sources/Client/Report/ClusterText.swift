@@ -249,13 +249,16 @@ struct ClusterText {
         guard !findings.isEmpty else { return [paint(.bold, "Findings") + "      none"] }
         let heading: [String] = [paint(.bold, "Findings")]
         if paint.columns != nil { return heading + blocks(texts(of: findings)).map { $0.isEmpty ? "" : "  \($0)" } }
-        let width: Int = findings.map(\.severity.rawValue.count).max() ?? 0
+        let width: Int =
+            findings.map { $0.isAccepted ? FindingText.acceptedLabel.count : $0.severity.rawValue.count }.max() ?? 0
         return heading + texts(of: findings).flatMap { $0.plainLines(labelWidth: width) }.map { "  \($0)" }
     }
 
     private func texts(of findings: [ReportedFinding]) -> [FindingText] {
         Symptoms.grouping(findings).map { reported, explained in
-            FindingText(finding: reported.finding, explained: explained.map(\.finding), paint: paint, now: now)
+            FindingText(
+                finding: reported.finding, explained: explained.map(\.finding), paint: paint, now: now,
+                accepted: reported.accepted, acceptanceLapse: reported.acceptanceLapse)
         }
     }
 

@@ -6,19 +6,31 @@ import Report
 /// On a terminal the message is a headline, and each cause and each step has a line. In a pipe each remedy is one line,
 /// which scripts read.
 struct FindingText {
+    static let acceptedLabel: String = "ACCEPTED"
+
     let finding: Finding
     var explained: [Finding]
     let paint: Paint
     let now: Timestamp
     /// The same finding about other members.
     var alike: [Finding] = []
+    var accepted: FindingAcceptance?
+    /// Why the finding counts although the spec lists it as accepted.
+    var acceptanceLapse: String = ""
 
     func isAlike(_ other: FindingText) -> Bool {
         finding.code == other.finding.code && finding.severity == other.finding.severity
-            && finding.remedySteps == other.finding.remedySteps
+            && finding.remedySteps == other.finding.remedySteps && acceptanceLines == other.acceptanceLines
     }
 
-    private var label: String { finding.severity.rawValue.uppercased() }
+    private var label: String { accepted == nil ? finding.severity.rawValue.uppercased() : Self.acceptedLabel }
+
+    private var paintedLabel: String { accepted == nil ? paint(finding.severity.style, label) : paint(.dim, label) }
+
+    private var acceptanceLines: [String] {
+        if let accepted { return ["Accepted until \(accepted.until): \(accepted.reason)".printable] }
+        return acceptanceLapse.isEmpty ? [] : ["Counts again: \(acceptanceLapse).".printable]
+    }
 
     private var origin: String {
         Self.title(of: finding) + (finding.since.map { ", for \(max(.zero, now - $0).ageText)" } ?? "")
@@ -37,8 +49,9 @@ struct FindingText {
         let indent: String = String(repeating: " ", count: labelWidth + 2)
         let padding: String = String(repeating: " ", count: labelWidth - label.count)
         var lines: [String] = [
-            "\(paint(finding.severity.style, label))\(padding)  \(origin): \(finding.message.printable)"
+            "\(paintedLabel)\(padding)  \(origin): \(finding.message.printable)"
         ]
+        lines += acceptanceLines.map { indent + $0 }
         for other in explained {
             let message: String = other.message == finding.message ? "" : ": \(other.message.printable)"
             lines.append("\(indent)\(Self.role(of: other)): \(Self.title(of: other))\(message)")
@@ -49,9 +62,10 @@ struct FindingText {
     /// The lines for a terminal.
     func lines(_ wrap: LineWrap) -> [String] {
         let headline: Headline = Headline(finding.message.printable)
-        var lines: [String] = wrap.lines(headline.text, after: paint(finding.severity.style, label) + "  ")
+        var lines: [String] = wrap.lines(headline.text, after: paintedLabel + "  ")
         lines += headline.details.flatMap { wrap.lines($0, after: "  ", indent: 4) }
         lines += wrap.lines(origin, after: "  ", indent: 4).map { paint(.dim, $0) }
+        lines += acceptanceLines.flatMap { wrap.lines($0, after: "  ", indent: 4) }
         lines += alike.flatMap { wrap.lines($0.message.printable, after: "  Also: ", indent: 4) }
         // The row of the consistency inspection shows which members were not compared.
         let news: [Finding] = explained.filter { $0.message != finding.message && $0.code != .notCompared }

@@ -198,6 +198,8 @@ struct ReportCommand: Command {
         let rollouts: [EtcdRollout] = try await reader.visible(in: namespace)
         // These findings concern the machine of the controller, so only a report on the whole fleet shows them.
         let findings = isWholeFleet ? try await client.findings() : []
+        // A user who may not read them still gets the report on a part.
+        let ofController: [Finding] = isWholeFleet ? findings : (try? await client.findings()) ?? []
         if !self.clusters.isEmpty {
             if let missing = self.clusters.first(where: { name in !clusters.contains { $0.metadata.name == name } }) {
                 throw CommandFailure("there is no cluster \"\(missing)\"; see \"lodestone get ec -A\"")
@@ -206,12 +208,12 @@ struct ReportCommand: Command {
             return FleetRecords(
                 clusters: clusters, inspections: inspections, backups: backups,
                 migrations: FleetRecords.between(clusters, migrations), gateways: gateways, findings: findings
-            ).with(rollouts).with(partlyUnknown: reader.partlyUnknown)
+            ).with(rollouts).with(partlyUnknown: reader.partlyUnknown).with(storeTroubleAmong: ofController)
         }
         var fleet: FleetRecords = FleetRecords.ofFleet(
             clusters: clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
             findings: findings
-        ).with(rollouts).with(partlyUnknown: reader.partlyUnknown)
+        ).with(rollouts).with(partlyUnknown: reader.partlyUnknown).with(storeTroubleAmong: ofController)
         if isWholeFleet { fleet.selfBackup = try await client.selfBackup() }
         return fleet
     }

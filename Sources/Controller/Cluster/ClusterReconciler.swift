@@ -11,6 +11,7 @@ public struct ClusterReconciler: Reconciler {
     private let trends: TrendRecorder
     private let budget: DisruptionKeeper
     private let events: EventRecorder
+    private let acceptances: AcceptanceRecorder
     private let logAge: Duration?
 
     init(_ parts: ClusterParts) {
@@ -20,11 +21,13 @@ public struct ClusterReconciler: Reconciler {
         trends = parts.observer.trends
         budget = parts.budget
         events = parts.events
+        acceptances = AcceptanceRecorder(store: parts.store)
         logAge = parts.probes.ages.sharedLog
     }
 
     /// Takes the cluster one step towards its spec and writes the observed state into the status.
     public func reconcile(_ cluster: inout EtcdCluster) async throws -> Outcome {
+        await acceptances.note(in: &cluster)
         trends.note(cluster, at: .now)
         budget.begin(cluster)
         var driver: ClusterDriver = ClusterDriver(over: cluster, at: .now)

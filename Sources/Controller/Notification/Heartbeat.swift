@@ -40,7 +40,7 @@ package struct Heartbeat: Component {
 
     /// Why the controller does not work; nil if it does, however its clusters are.
     static func obstacle(clusters: [EtcdCluster], findings: [Finding], isStoring: Bool, at now: Timestamp) -> String? {
-        guard isStoring, !findings.contains(where: { $0.code == .recordsFull }) else {
+        guard isStoring, !findings.contains(where: \.code.stopsStoring) else {
             return "the controller cannot store its records"
         }
         // One stale cluster among others is a finding, which the notifiers still send.

@@ -71,11 +71,11 @@ struct VersionCheck: Check {
             let list: Remedy =
                 evidence.cluster.map { "\($0.metadata.command("advisories \($0.metadata.name)"))" }
                 ?? "`lodestone advisories \(shell: first.version)`"
-            findings.append(
-                Finding(
-                    .versionDefective, severity, members: names, defective.map(Self.problem).joined(separator: " "),
-                    remedy:
-                        "\(Self.upgrade(to: goal, from: versions, evidence)) To read about all defects, run \(list)."))
+            var finding: Finding = Finding(
+                .versionDefective, severity, members: names, defective.map(Self.problem).joined(separator: " "),
+                remedy: "\(Self.upgrade(to: goal, from: versions, evidence)) To read about all defects, run \(list).")
+            finding.advisories = Set(defective.flatMap(\.defects).map(\.advisory.id)).sorted()
+            findings.append(finding)
         }
         return CheckOpinion(known.map { Self.describe($0, $1) }.joined(separator: "; "), findings)
     }

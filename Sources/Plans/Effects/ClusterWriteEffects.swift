@@ -18,6 +18,7 @@ struct ClusterWriteEffects {
         (["deletionPolicy", "deletionProtection"], { $0.deletion(&$1) }),
         (["endpoints", "endpointMap", "metricsURLs"], { $0.addresses(&$1) }),
         (["inspections", "holdLimit", "repair", "rehearseUpgrades", "maintenance", "autopilot"], { $0.upkeep(&$1) }),
+        (["acceptedFindings"], { $0.acceptances(&$1) }),
         // The first cannot change, the next two count only for a new cluster, and the last only permits a version.
         (["provider", "restore", "bootstrap", "downgradeFrom"], nil),
     ]
@@ -229,6 +230,18 @@ struct ClusterWriteEffects {
         if new.spec.deletionPolicy != old.spec.deletionPolicy {
             let verb: RecordEffect.Verb = new.spec.deletionPolicy == .retain ? .turnsOn : .turnsOff
             list.add(verb, "the quarantine of the data after a deletion", "spec.deletionPolicy")
+        }
+    }
+
+    private func acceptances(_ list: inout EffectList) {
+        let before: [FindingAcceptance] = old.spec.acceptedFindings
+        let after: [FindingAcceptance] = new.spec.acceptedFindings
+        let field: String = "spec.acceptedFindings"
+        for added in after where !before.contains(added) {
+            list.add(.turnsOff, "the alerts for \(added.code.rawValue.inert) until \(added.until.inert)", field)
+        }
+        for removed in before where !after.contains(where: { $0.code == removed.code }) {
+            list.add(.turnsOn, "the alerts for \(removed.code.rawValue.inert)", field)
         }
     }
 

@@ -13,6 +13,7 @@ extension RecordRules {
         }
         problems += CheckCatalogue.problems(
             new.spec.inspections.checkup.checks, at: "spec.inspections.checkup.checks")
+        problems += AcceptableCodes.problems(of: new.spec.acceptedFindings, at: "spec.acceptedFindings")
         for case (let field, let line?) in schedules(of: new) {
             do throws(ScheduleError) {
                 _ = try CronLine(line)
@@ -118,6 +119,11 @@ extension RecordRules {
     static func warnings(of cluster: EtcdCluster, at now: Timestamp = .now) -> [String] {
         let spec = cluster.spec
         var warnings: [String] = []
+        for acceptance in spec.acceptedFindings where acceptance.end.map({ $0 <= now }) ?? false {
+            warnings.append(
+                "spec.acceptedFindings: \(acceptance.code.rawValue) was accepted only until \(acceptance.until); "
+                    + "remove the entry, or set a later date")
+        }
         for case (let field, let text?) in schedules(of: cluster) {
             guard let line = try? CronLine(text) else { continue }  // Such a record is rejected.
             if line.next(after: now) == nil {

@@ -254,6 +254,10 @@ public struct ReportedFinding: Structure {
     public var inspection = ""
     /// The code of the cluster's finding that explains this one; nil if it stands for itself.
     public var cause: FindingCode?
+    /// The entry of the spec that accepts the finding or its cause; nil if the finding counts.
+    public var accepted: FindingAcceptance?
+    /// Why the finding counts although the spec lists it; empty otherwise.
+    public var acceptanceLapse: String = ""
 
     public init() {}
 
@@ -267,6 +271,8 @@ public struct ReportedFinding: Structure {
     }
 
     public var severity: Severity { finding.severity }
+
+    public var isAccepted: Bool { accepted != nil }
 
     /// The steps of the remedy; a reader gets them from the field `remedy`.
     private var steps: [Remedy.Step] {
@@ -285,5 +291,7 @@ public struct ReportedFinding: Structure {
         Field("since", \.finding.since, "Since when the problem has been reported without interruption."),
         Field("inspection", \.inspection, "The EtcdInspection that found it; empty if the report itself did."),
         Field("cause", \.cause, "The code of the finding that explains this one; missing if none does."),
+        Field("accepted", \.accepted, "The entry of spec.acceptedFindings; missing if the finding counts."),
+        Field("acceptanceLapse", \.acceptanceLapse, "Why the finding counts although spec.acceptedFindings lists it."),
     ]
 }

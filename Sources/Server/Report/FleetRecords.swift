@@ -1,3 +1,4 @@
+import Inspectors
 public import Model
 
 /// The records that a report is built from, read at about the same time.
@@ -14,6 +15,8 @@ public struct FleetRecords: Sendable {
     public var rollouts: [EtcdRollout] = []
     /// Findings about the controller and its machine.
     public var findings: [Finding]
+    /// The controller's finding that keeps it from storing records; a report on a part of the fleet has it too.
+    public var storeTrouble: FindingCode?
     /// Nil for a part of the fleet.
     public var selfBackup: SelfBackupReport?
     /// The clusters and migrations, as `namespace/name`, whose records have a word that the reader does not know.
@@ -29,6 +32,7 @@ public struct FleetRecords: Sendable {
         self.migrations = migrations
         self.gateways = gateways
         self.findings = findings
+        storeTrouble = Self.storeTrouble(among: findings)
     }
 
     /// Creates the records of a report on all clusters.
@@ -64,10 +68,33 @@ public struct FleetRecords: Sendable {
         return all
     }
 
+    public func with(storeTroubleAmong ofController: [Finding]) -> FleetRecords {
+        var all: FleetRecords = self
+        all.storeTrouble = Self.storeTrouble(among: ofController)
+        return all
+    }
+
+    private static func storeTrouble(among findings: [Finding]) -> FindingCode? {
+        findings.map(\.code).first(where: \.stopsStoring)
+    }
+
     public func with(partlyUnknown: Set<String>) -> FleetRecords {
         var all: FleetRecords = self
         all.partlyUnknown = partlyUnknown
         return all
+    }
+
+    /// A cluster that the controller can neither repair nor back up is not OK.
+    private static func markUnstored(_ cluster: inout ClusterReport, because cause: FindingCode) {
+        guard cluster.state == .ok else { return }
+        var unstored: ReportedFinding = ReportedFinding(
+            Finding(
+                .statusNotStored, .warning,
+                "the controller cannot store its records, so it cannot repair or back up this cluster",
+                remedy: "Run `lodestone report` as an administrator, and follow the remedy of \(cause.rawValue)."))
+        unstored.cause = cause
+        cluster.findings.insert(unstored, at: 0)
+        cluster.state = .attention
     }
 
     /// Builds the report for a given time; verdicts that are stale at that time are `Unknown`.
@@ -76,12 +103,13 @@ public struct FleetRecords: Sendable {
             clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
             rollouts: rollouts, findings: findings)
         report.selfBackup = selfBackup?.aged(to: now)
-        guard !partlyUnknown.isEmpty else { return report }
+        guard !partlyUnknown.isEmpty || storeTrouble != nil else { return report }
         func mark(_ state: inout ReportState, of name: String) {
             if state != .critical, partlyUnknown.contains(name) { state = .unknown }
         }
         for (index, own) in report.clusters.enumerated() {
             mark(&report.clusters[index].state, of: "\(own.namespace)/\(own.name)")
+            if let storeTrouble { Self.markUnstored(&report.clusters[index], because: storeTrouble) }
         }
         for (index, own) in report.migrations.enumerated() {
             mark(&report.migrations[index].state, of: "\(own.namespace)/\(own.name)")

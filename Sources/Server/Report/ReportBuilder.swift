@@ -118,8 +118,8 @@ public struct ReportBuilder: Sendable {
         let all: [ReportedFinding] =
             (judge.findings(besides: found.map(\.finding)) + ofRollouts).map { ReportedFinding($0) }
             + Self.addingProcesses(of: cluster, to: found)
-        report.findings = Symptoms.explaining(Self.withoutDuplicates(all))
-        report.state = Self.state(report)
+        report.findings = AcceptanceRule(of: cluster, at: now).applied(to: Self.withoutDuplicates(all))
+        report.state = Self.state(report, found: found)
         return report
     }
 
@@ -166,10 +166,20 @@ public struct ReportBuilder: Sendable {
     }
 
     /// The overall state: the worst of the phase, the verdicts and the findings.
-    private static func state(_ report: ClusterReport) -> ReportState {
+    ///
+    /// An accepted finding does not count, and neither does a verdict that only sums up such findings in `found`.
+    private static func state(_ report: ClusterReport, found: [ReportedFinding]) -> ReportState {
+        let accepted: [FindingCode: Severity] = report.acceptedCodes
+        func isAccepted(_ inspection: InspectionReport) -> Bool {
+            guard !accepted.isEmpty, inspection.verdict.severity == .warning else { return false }
+            let own: [ReportedFinding] = found.filter { $0.inspection == inspection.name }
+            return own.contains { accepted[$0.finding.code] != nil }
+                && own.allSatisfy { $0.severity == .info || accepted[$0.finding.code] != nil }
+        }
         // A checkup that cannot judge says nothing about the present: the health inspection reports silent members.
-        let verdicts = report.inspections.filter { $0.type != .checkup || $0.verdict != .unknown }.map(\.verdict)
-        let severities = report.findings.map(\.severity) + verdicts.compactMap(\.severity)
+        let verdicts = report.inspections.filter { $0.type != .checkup || $0.verdict != .unknown }
+            .filter { !isAccepted($0) }.map(\.verdict)
+        let severities = report.findings.filter { !$0.isAccepted }.map(\.severity) + verdicts.compactMap(\.severity)
         if severities.contains(.critical) { return .critical }
         // The members of a new cluster cannot be inspected until they have started.
         let isNew = [.pending, .creating, .restoring].contains(report.phase)
@@ -180,7 +190,8 @@ public struct ReportBuilder: Sendable {
             return inspection.verdict == .unknown && inspection.type != .checkup && !isExplained
         }
         if report.phase == .unknown || isUnknown && !isNew { return .unknown }
-        if severities.contains(.warning) || !report.phase.isWhole { return .attention }
+        let isWhole: Bool = report.phase.isWhole || report.phase == .degraded && accepted[.clusterDegraded] != nil
+        if severities.contains(.warning) || !isWhole { return .attention }
         return .ok
     }
 

@@ -15,19 +15,20 @@ enum RetiredReport {
         guard let retirement = cluster.status.retirement, let judge = RetirementJudge(of: cluster, migrations, at: now)
         else { return base }
         let found: [ReportedFinding] = judge.findings.map { ReportedFinding($0) }
+        let rule: AcceptanceRule = AcceptanceRule(of: cluster, at: now)
         var report: ClusterReport = base
         switch retirement.state {
         case .releasing:
             guard !found.isEmpty else { return base }
-            report.findings = Symptoms.explaining(base.findings + found)
+            report.findings = rule.applied(to: base.findings + found)
             if report.state == .ok { report.state = .attention }
             return report
         case .returning:
-            report.findings = Symptoms.explaining(base.findings.filter { !expected.contains($0.finding.code) })
+            report.findings = rule.applied(to: base.findings.filter { !expected.contains($0.finding.code) })
             report.backup.isOverdue = false
             if report.findings.allSatisfy({ $0.severity == .info }) { report.message = retirement.summary }
         case .answering, .stopped:
-            report.findings = Symptoms.explaining(base.findings + found)
+            report.findings = rule.applied(to: base.findings + found)
             report.phase = cluster.metadata.deletionTimestamp == nil ? .retired : .deleting
             report.message = retirement.summary
             report.isStale = judge.isStale
@@ -43,7 +44,7 @@ enum RetiredReport {
         }
         report.successor = retirement.successor
         report.state =
-            switch report.findings.map(\.severity).max() {
+            switch report.findings.filter({ !$0.isAccepted }).map(\.severity).max() {
             case .critical: .critical
             case _ where report.isStale || report.phase == .unknown: .unknown
             case .warning: .attention

@@ -22,13 +22,13 @@ public struct StatusReport: Structure {
         Field("migrations", \.migrations, "Migrations that are under way or need attention."),
     ]
 
-    /// Whether any finding, cluster or migration reaches a severity.
+    /// Whether a cluster, a migration or a finding that is not accepted reaches a severity.
     public func hasFindings(from severity: Severity) -> Bool {
         findings.contains { $0.severity >= severity }
             || migrations.contains { $0.state.severity.map { $0 >= severity } ?? false }
             || clusters.contains { cluster in
                 cluster.state.severity.map { $0 >= severity } ?? false
-                    || cluster.findings.contains { $0.severity >= severity }
+                    || cluster.findings.contains { $0.severity >= severity && !$0.isAccepted }
             }
     }
 }
@@ -49,6 +49,7 @@ public struct FleetSummary: Structure {
     public var criticalFindings = 0
     public var warningFindings = 0
     public var infoFindings = 0
+    public var acceptedFindings: Int = 0
 
     public init() {}
 
@@ -70,7 +71,9 @@ public struct FleetSummary: Structure {
                 members += report.votingMembers
                 if !report.isStale { serving += report.readyMembers }
             }
-            for finding in report.findings where finding.cause == nil { count(finding.severity) }
+            for finding in report.findings where finding.cause == nil {
+                if finding.isAccepted { acceptedFindings += 1 } else { count(finding.severity) }
+            }
         }
         for finding in migrations.compactMap(\.finding) where finding.cause == nil { count(finding.severity) }
         for finding in others { count(finding.severity) }
@@ -102,5 +105,6 @@ public struct FleetSummary: Structure {
         Field(
             "warningFindings", \.warningFindings, "The number of findings that need attention, without consequences."),
         Field("infoFindings", \.infoFindings, "The number of findings for information."),
+        Field("acceptedFindings", \.acceptedFindings, "The number of accepted findings, which the others leave out."),
     ]
 }

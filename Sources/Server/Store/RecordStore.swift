@@ -10,7 +10,7 @@ internal import Threads
 /// A read of the current state is at least as new as every read before it.
 public final class RecordStore: Sendable {
     let options: StoreOptions
-    private let writer: RecordWriter
+    let writer: RecordWriter
     private let reader: RecordReader
     private let cache: RecordCache
     let hub: ChangeHub

@@ -3,7 +3,6 @@ import Controller
 import Etcd
 import EtcdStore
 import Model
-import Hosts
 import Store
 import Synchronization
 
@@ -21,8 +20,6 @@ final class ControllerWatch: Sendable {
     static let codes: Set<FindingCode> = [.controllerMissing, .controllerUnfit, .recordsFull, .recordsNearlyFull]
     /// The age from which the records of a controller are too old to work with.
     private static let ageLimit: Duration = .seconds(10)
-    /// With less free space in bytes, the view of the records cannot grow.
-    private static let leastSpace: Int = 4 << 20
 
     let roster: ControllerRoster
     let election: LeaderElection
@@ -129,7 +126,7 @@ final class ControllerWatch: Sendable {
         (own.name, own.version, own.directories) = (election.name, Version.current, basis.directories.marks)
         if let lag = Self.lag(of: basis.store) {
             (own.obstacle, own.message) = (.recordsBehind, "it cannot follow the records (\(lag))")
-        } else if let space = try? FileSystemSpace.at(basis.data), space.available < Self.leastSpace {
+        } else if basis.selfWatch.isDiskFull {
             (own.obstacle, own.message) = (.diskFull, "the disk of \(basis.data) is full")
         } else if let unreached = state.withLock(\.unreached) {
             (own.obstacle, own.message) = (.machinesUnreachable, unreached)

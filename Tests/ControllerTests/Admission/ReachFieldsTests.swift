@@ -18,6 +18,7 @@ struct ReachFieldsTests {
         spec.backup: enabled copiedKey encryption.enabled log.enabled drill.enabled nodeFiles.enabled
         spec.backup: storage.s3.lock.enabled copies[].enabled copies[].storage.s3.lock.enabled
         spec.endpointMap[]: advertised
+        spec.acceptedFindings[]: code reason until
         spec.tls: automatic secretRef.name serverName insecureSkipVerify
         spec.auth: secretRef.name enabled users[].name users[].secretRef.name users[].roles[] roles[].name
         spec.auth: roles[].permissions[].access roles[].permissions[].key roles[].permissions[].prefix

@@ -1,6 +1,7 @@
 import Inspectors
 import Model
 import Observers
+import Report
 
 @testable import Admission
 @testable import Controller
@@ -64,6 +65,11 @@ enum ClusterFields {
                 (change.from, change.next) = ("3.5.30", "3.6.14")
                 return record.spec.rehearses(change)
             },
+            local.with(["acceptedFindings": [["code": "NoBackup", "reason": "a test", "until": "2200-01-01"]]]).decided(
+                [
+                    "acceptedFindings.code": "KeyHot", "acceptedFindings.reason": "another",
+                    "acceptedFindings.until": "2001-01-01",
+                ]) { record, _ in AcceptanceRule(of: record, at: now).extents(of: []) },
             local.decided(["inspections": nil], except: ["inspections.checkup.checks.limits"], by: ownedInspections),
             local.decided(["inspections.checkup.checks.limits": ["warningHours": 7]], by: ownedInspections),
         ]

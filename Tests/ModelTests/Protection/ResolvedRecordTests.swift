@@ -168,7 +168,7 @@ struct ResolvedRecordTests {
     private static let plain: Set<String> = [
         "provider", "version", "size", "endpoints", "endpointMap", "metricsURLs", "storage", "resources", "tuning",
         "placement", "learners", "args", "inspections", "holdLimit", "repair", "rehearseUpgrades", "maintenance",
-        "autopilot", "hibernated", "paused", "deletionPolicy", "downgradeFrom",
+        "autopilot", "hibernated", "paused", "deletionPolicy", "downgradeFrom", "acceptedFindings",
         "tls.serverName", "tls.insecureSkipVerify",
         "backup.jitter", "backup.compression", "backup.suspend", "backup.drill.suspend",
         // These say where the data is; a write that omits one names another place, or is invalid.

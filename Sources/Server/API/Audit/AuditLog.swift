@@ -35,6 +35,9 @@ public final class AuditLog: Sendable {
     private static let refusalRate = 5
     private static let refusalBurst = 100
 
+    /// How long after a failure its last line is written again, if no other line comes.
+    private static let retryPause: Duration = .seconds(10)
+
     private struct Waiter {
         let number: UInt64
         let since: ContinuousClock.Instant
@@ -48,6 +51,8 @@ public final class AuditLog: Sendable {
         var waiters: [Waiter] = []
         var problem: String?
         var lost = 0
+        /// The last line that failed; its success ends the problem also on a controller that gets no requests.
+        var retry: (line: [UInt8], time: ContinuousClock.Instant)?
         var omitted: [String: Int] = [:]
     }
 
@@ -119,7 +124,7 @@ public final class AuditLog: Sendable {
         enqueue(entry.line, nil)
     }
 
-    /// Releases responses that have waited too long for the disk; call it about once a second.
+    /// Releases responses that have waited too long for the disk, and retries after a failure; call it about once a second.
     func tick() {
         let now = ContinuousClock.now
         let late = state.withLock { state -> [Waiter] in
@@ -132,6 +137,23 @@ public final class AuditLog: Sendable {
         for waiter in late {
             waiter.continuation.resume()
         }
+        let line: [UInt8]? = state.withLock { state in
+            guard !state.isWriting, let retry = state.retry, retry.time <= now else { return nil }
+            state.isWriting = true
+            return retry.line
+        }
+        if let line { Task { await writeAgain(line) } }
+    }
+
+    private func writeAgain(_ line: [UInt8]) async {
+        let problem: String? = await file.append(line)
+        state.withLock { state in
+            state.problem = problem
+            state.retry = problem == nil ? nil : (line, .now + Self.retryPause)
+            if problem == nil { state.lost = 0 }
+        }
+        if problem == nil { written.add() }
+        await drain()
     }
 
     /// Writes the remaining lines and closes the file.
@@ -176,6 +198,7 @@ public final class AuditLog: Sendable {
             let problem = await file.append(Array(batch.joined()))
             let done = state.withLock { state -> [Waiter] in
                 state.problem = problem
+                state.retry = problem == nil ? nil : batch.last.map { ($0, .now + Self.retryPause) }
                 state.lost = problem == nil ? 0 : state.lost + batch.count
                 let done = state.waiters.filter { $0.number <= last }
                 state.waiters.removeAll { $0.number <= last }

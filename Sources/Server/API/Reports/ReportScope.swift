@@ -23,11 +23,13 @@ struct ReportScope: Hashable, Sendable {
         let clusters = records.clusters.filter {
             isIn($0.metadata) && (cluster == nil || $0.metadata.name == cluster)
         }
-        return FleetRecords(
+        var part: FleetRecords = FleetRecords(
             clusters: clusters, inspections: records.inspections, backups: records.backups,
             migrations: FleetRecords.between(clusters, records.migrations),
             gateways: hasGateways ? records.gateways : [],
             findings: hasFindings ? records.findings : []
         ).with(records.rollouts)
+        part.storeTrouble = records.storeTrouble
+        return part
     }
 }

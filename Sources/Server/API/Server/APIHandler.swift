@@ -359,15 +359,18 @@ package struct APIHandler: Sendable {
     private func readinessAnswer(isDetailed: Bool) async -> HTTPServerResponse {
         var lines: [String] = []
         var isReady = true
+        var hasWarning: Bool = false
         for check in readiness {
             if let problem = await Self.problem(of: check) {
-                isReady = false
+                if check.isAdvisory { hasWarning = true } else { isReady = false }
                 lines.append("[-]\(check.name) failed: \(isDetailed ? problem : "reason withheld")")
             } else {
                 lines.append("[+]\(check.name) ok")
             }
         }
-        guard !isReady else { return .text("ok") }
+        guard !isReady else {
+            return .text(hasWarning ? (lines + ["readyz check passed with warnings"]).joined(separator: "\n") : "ok")
+        }
         return .text((lines + ["readyz check failed"]).joined(separator: "\n"), status: 503)
     }
 
