@@ -13,6 +13,8 @@ actor ProblemBoard {
     private let unknown: @Sendable () -> [FindingCode]
     private let isForMetrics: Bool
     private var fleet: FleetProblems?
+    /// The finding of the last collection that the controller is behind, which explains old results.
+    private var behind: [Finding] = []
     private var lastStart: ContinuousClock.Instant = .now
     private var end = ContinuousClock.now
     /// The clusters of the last report that have findings of the report itself, such as a lost backup.
@@ -62,6 +64,32 @@ actor ProblemBoard {
         return try await current()
     }
 
+    /// The present problems of some clusters, which cost no reading of the fleet; those of others can be incomplete.
+    func collect(only names: Set<JournalSubject>) async throws -> FleetProblems {
+        let migrations: [EtcdMigration] = try await store.readable(EtcdMigration.self).objects
+        // The problem of a migration depends on both of its ends.
+        let ends: [[JournalSubject]] = migrations.map { migration in
+            [migration.spec.sourceRef, migration.spec.destinationRef].map {
+                JournalSubject(namespace: migration.metadata.namespace, name: $0.name)
+            }
+        }
+        var part: FleetRecords = FleetRecords()
+        for name in names.union(ends.filter { !names.isDisjoint(with: $0) }.joined()) {
+            guard let cluster = try await store.find(EtcdCluster.self, named: name.name, in: name.namespace) else {
+                continue
+            }
+            let labels: [String: String] = [EtcdCluster.label: name.name]
+            part.clusters.append(cluster)
+            part.inspections += try await store.list(EtcdInspection.self, in: name.namespace, labels: labels)
+            part.backups += try await store.list(EtcdBackup.self, in: name.namespace, labels: labels)
+        }
+        let records: FleetRecords = FleetRecords.ofFleet(
+            clusters: part.clusters, inspections: part.inspections, backups: part.backups, migrations: migrations,
+            gateways: try await store.readable(EtcdGateway.self).objects, findings: behind
+        ).with(try await store.readable(EtcdRollout.self).objects)
+        return ReportedProblems.collect(records, at: .now)
+    }
+
     private func collect() async throws -> FleetProblems {
         // One record that cannot be read must not stop the messages about all clusters.
         let inspections = try await store.readable(EtcdInspection.self)
@@ -74,6 +102,7 @@ actor ProblemBoard {
             findings: await findings()
         ).with(try await store.readable(EtcdRollout.self).objects)
         let now = Timestamp.now
+        behind = records.findings.filter { $0.code == .controllerBehind }
         let report = records.report(at: now)
         if isForMetrics {
             reports = []

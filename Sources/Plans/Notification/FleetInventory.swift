@@ -12,6 +12,8 @@ package struct FleetInventory: Sendable, Equatable {
         .retiredClusterChanged, .retiredClusterRead, .retiredClusterAnswers, .retirementIncomplete, .statusStale,
     ]
 
+    static let deletion: String = "the cluster was deleted"
+
     /// The phase of each cluster, by namespace and name.
     private var clusters: [Name: ClusterPhase] = [:]
     /// The checks that each inspection leaves out, by namespace and name.
@@ -50,7 +52,7 @@ package struct FleetInventory: Sendable, Equatable {
         }
         guard !alert.cluster.isEmpty else { return nil }
         switch clusters[Name(namespace: alert.namespace, name: alert.cluster)] {
-        case nil, .deleting: return "the cluster was deleted"
+        case nil, .deleting: return Self.deletion
         case .hibernated: return "the cluster was hibernated"
         case .retired where !Self.ofRetired.contains(alert.code): return "the cluster was retired"
         default: break

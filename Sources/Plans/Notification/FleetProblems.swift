@@ -9,6 +9,17 @@ package struct FleetProblems: Sendable, Equatable {
         package init(namespace: String, name: String) { (self.namespace, self.name) = (namespace, name) }
     }
 
+    /// What the journal needs of a cluster besides its problems.
+    package struct Standing: Sendable, Equatable {
+        package let observedTime: Timestamp?
+        package let loss: PossibleLoss
+
+        package init(observedTime: Timestamp?, loss: PossibleLoss) {
+            self.observedTime = observedTime
+            self.loss = loss
+        }
+    }
+
     /// When the records were read.
     package var time: Timestamp
     package var problems: [Problem] = []
@@ -20,6 +31,10 @@ package struct FleetProblems: Sendable, Equatable {
     package var unknown: Set<Problem.ID> = []
     /// Open problems that others explain: they get no message, but they have not ended.
     package var explained: Set<Problem.ID> = []
+    /// The problems that the specs of their clusters accept; they are not among ``problems``.
+    package var accepted: [Problem] = []
+    /// Each cluster's standing; empty without an inventory.
+    package var standings: [JournalSubject: Standing] = [:]
     /// What exists; nil if that is unknown.
     package var inventory: FleetInventory?
     /// The problems whose cause has ended and whose inspection has not run since, each with the time of that end.
