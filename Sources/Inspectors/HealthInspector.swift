@@ -66,6 +66,7 @@ public struct HealthInspector: Inspector {
             ]
         }
         findings += clusterFindings(observation, voters: voters, serving: serving, work, remedies)
+        findings += VoteJudge(observation, of: cluster, remedies).findings
         findings += newConnectionFindings(voters.filter(\.1.serves).map(\.0), remedies)
         findings += cluster.map { HistoryJudge(observation, of: $0).findings } ?? []
         findings += alarmFindings(observation, remedies)
@@ -176,7 +177,7 @@ public struct HealthInspector: Inspector {
         // One slow read does not show that a member is down.
         let down = voters.filter { !$0.1.serves && !$0.1.isMisdirected && !($0.1.answers && isLate($0.0)) }
             .map(\.0.name)
-        let rest = voters.count - down.count
+        let rest = voters.count { !down.contains($0.0.name) && !$0.0.lacksVote(in: cluster?.status) }
         // Members that reject the credentials prove nothing about the quorum; they have a finding of their own.
         if serving == 0, !voters.allSatisfy({ $0.1.isRefused }) {
             let outage = outage(voters, quorum: quorum, remedies)

@@ -128,7 +128,7 @@ struct InspectionObserver: Sendable {
         seen.connections = await counted
         guard !Task.isCancelled else { return }
         board.put(seen, from: start, at: key)
-        probes.health.takeQuotas(from: seen, named: key)
+        probes.health.takeMetrics(from: seen, named: key)
         probes.trends.record(seen, of: key, begunAt: start.time)
     }
 

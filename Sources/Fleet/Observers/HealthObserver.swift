@@ -11,14 +11,14 @@ import Transport
 /// sometimes over a new connection (``NewConnections``).
 public struct HealthObserver: Sendable {
     private let finder: MemberFinder
-    private let quotas: MemberQuotas
+    private let processes: ProcessFacts
     private let counter: KeyCounter
     private let newConnections: NewConnections = NewConnections()
     private let bothWays: BothWayProbes
 
     public init(finder: MemberFinder) {
         self.finder = finder
-        quotas = MemberQuotas(finder: finder)
+        processes = ProcessFacts(finder: finder)
         counter = KeyCounter(finder: finder)
         bothWays = BothWayProbes(finder: finder)
     }
@@ -73,11 +73,9 @@ public struct HealthObserver: Sendable {
         var observation = HealthObservation(
             takenAt: .now, members: members, membershipProblem: membership.problem, quota: target.quota,
             expectedClusterID: target.expectedClusterID, strangers: membership.strangers)
-        if target.quota == nil {
-            let own = zip(membership.members, members).filter { !observation.isForeign($1) }
-            observation.quota = await quotas.smallest(
-                of: own, target, named: name, timeout: min(timeout / 3, deadline - ContinuousClock.now))
-        }
+        await addProcessFacts(
+            to: &observation, membership.members, of: target, named: name,
+            timeout: min(timeout / 3, deadline - ContinuousClock.now))
         (observation.separateEndpoints, observation.unusedEndpoints) = (membership.separate, membership.unused)
         if let own = target.expectedClusterID {
             observation.restoredClusterIDs = observation.clusterIDs.union(membership.strangers.map(\.clusterID))
@@ -90,9 +88,29 @@ public struct HealthObserver: Sendable {
         return observation
     }
 
-    /// Takes the quotas from a checkup of a cluster, which saves later observations a request for `/metrics`.
-    public func takeQuotas(from checkup: CheckupObservation, named name: String) {
-        quotas.take(from: checkup, named: name)
+    /// Takes what a checkup of a cluster has read, which saves later observations a request for `/metrics`.
+    public func takeMetrics(from checkup: CheckupObservation, named name: String) {
+        processes.take(from: checkup, named: name)
+    }
+
+    private func addProcessFacts(
+        to observation: inout HealthObservation, _ dialled: [DialledMember], of target: ClusterTarget,
+        named name: String, timeout: Duration
+    ) async {
+        // Lodestone knows when its own members start, and an only member has its vote.
+        guard target.quota == nil || dialled.count > 1 else { return }
+        let own: [Int] = dialled.indices.filter { !observation.isForeign(observation.members[$0]) }
+        let all: [ProcessFacts.Facts] = await processes.read(
+            own.map { (dialled[$0], observation.members[$0]) }, target, named: name, timeout: timeout)
+        var quotas: [Int64] = []
+        for (index, facts) in zip(own, all) {
+            let member: MemberHealth = observation.members[index]
+            if target.knownMembers.isEmpty { observation.members[index].processStart = facts.start }
+            observation.members[index].isLearnerByMetrics = facts.isLearner && !member.isLearner
+            // A quota that is switched off is negative.
+            if let quota = member.status.answer?.answer.quota ?? facts.quota, quota > 0 { quotas.append(quota) }
+        }
+        observation.quota = target.quota ?? quotas.min().map { ByteCount($0) }
     }
 
     /// Makes the next observation of a cluster connect to each member as a new client would.

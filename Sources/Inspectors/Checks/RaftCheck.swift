@@ -40,7 +40,7 @@ struct RaftCheck: Check {
     private static let failed = MetricSeries("etcd_server_proposals_failed_total")
 
     func seesSigns(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> Bool {
-        !Self.waiting(evidence, limits).isEmpty
+        !Self.waiting(evidence, limits).isEmpty || Self.newTerms(evidence) > 0
             || evidence.readings.contains { reading in
                 [Self.leaderChanges, Self.failed].contains { reading.growth(of: $0) ?? 0 > 0 }
             }
@@ -48,25 +48,13 @@ struct RaftCheck: Check {
 
     func judge(_ evidence: CheckupEvidence, _ limits: CheckLimits) -> CheckOpinion {
         let readings = evidence.readings
+        let changes = Self.changes(evidence)
+        let elections: [Finding] = Self.elections(changes, evidence, limits)
         guard readings.contains(where: { $0[Self.hasLeader] != nil }) else {
-            return .unknown(evidence.metricsFailure)
+            return .unknown(evidence.metricsFailure, elections, clearsFindings: !evidence.samples.isEmpty)
         }
-        let changes = evidence.past.leaderChanges.count + Self.uncounted(evidence)
         let pending = readings.compactMap { $0[Self.pending] }.max() ?? 0
-        var findings: [Finding] = Self.brokenLinks(evidence)
-        if Double(changes) >= evidence.edge(limits["leaderChanges"], of: .leaderChanges) {
-            // The leader that cannot send heartbeats in time causes the elections, not the member that counts them.
-            let late = readings.filter { $0.growth(of: Self.heartbeatFailures) ?? 0 > 0 }.map(\.name)
-            let cause = late.isEmpty ? "" : "; \(late.listed) sent heartbeats too late"
-            // Only a record shows requests.
-            let unasked = evidence.cluster == nil ? "" : " without a request"
-            findings.append(
-                Finding(
-                    .leaderChanges, .warning, members: late,
-                    "the leader changed \(changes.counted("time")) in 15 minutes\(unasked), and each change delays all "
-                        + "writes\(cause)",
-                    remedy: evidence.remedies.checkDisk(of: late.isEmpty ? readings.map(\.name) : late)))
-        }
+        var findings: [Finding] = Self.brokenLinks(evidence) + elections
         let waiting = Self.waiting(evidence, limits)
         if let most = waiting.compactMap({ $0[Self.pending] }).max() {
             findings.append(
@@ -91,6 +79,50 @@ struct RaftCheck: Check {
         return CheckOpinion(
             "\(Self.describe(changes, evidence)), \(pending.whole.counted("write waits", "writes wait"))"
                 + (lag > 0 ? ", the slowest member is \(lag.counted("entry", "entries")) behind" : ""), findings)
+    }
+
+    /// The recent changes of the leader that nobody has asked for.
+    ///
+    /// The raft term needs no metrics and no running member, and the metrics are exact where it is not.
+    private static func changes(_ evidence: CheckupEvidence) -> Int {
+        let counted: Int = evidence.past.leaderChanges.count + uncounted(evidence)
+        guard let cluster = evidence.cluster else { return max(counted, newTerms(evidence)) }
+        func isRecent(_ time: Timestamp?) -> Bool { time.map { evidence.observation.takenAt - $0 <= window } ?? false }
+        let all: Int = max(counted, cluster.status.electionTimes.count(where: isRecent))
+        // In a rolling restart by the owner, each member stops once, and may be the leader then.
+        let members: [MemberStatus] = cluster.status.members
+        let restarts: [Int64] = members.compactMap(\.restartSeries).filter { isRecent($0.lastTime) }.map(\.count)
+        guard cluster.spec.provider == .imported, !restarts.isEmpty, restarts.allSatisfy({ $0 == 1 }) else { return all }
+        return max(0, all - restarts.count - members.count { $0.phase == .unreachable })
+    }
+
+    /// The elections between two close observations, by the raft term.
+    private static func newTerms(_ evidence: CheckupEvidence) -> Int {
+        func term(_ observation: CheckupObservation) -> UInt64? {
+            observation.members.compactMap(\.status.answer)
+                .filter { $0.leader != .noMember && RepetitionCounter.termsAreElections(in: $0.version) }
+                .map(\.raftTerm).max()
+        }
+        guard let earlier = evidence.earlier, evidence.observation.takenAt - earlier.takenAt <= window,
+            let old = term(earlier), let new = term(evidence.observation), new > old
+        else { return 0 }
+        return Int(clamping: new - old)
+    }
+
+    private static func elections(_ changes: Int, _ evidence: CheckupEvidence, _ limits: CheckLimits) -> [Finding] {
+        guard Double(changes) >= evidence.edge(limits["leaderChanges"], of: .leaderChanges) else { return [] }
+        // The leader that cannot send heartbeats in time causes the elections, not the member that counts them.
+        let late = evidence.readings.filter { $0.growth(of: heartbeatFailures) ?? 0 > 0 }.map(\.name)
+        let cause = late.isEmpty ? "" : "; \(late.listed) sent heartbeats too late"
+        // Only a record shows requests.
+        let unasked = evidence.cluster == nil ? "" : " without a request"
+        return [
+            Finding(
+                .leaderChanges, .warning, members: late,
+                "the leader changed \(changes.counted("time")) in 15 minutes\(unasked), and each change delays all "
+                    + "writes\(cause)",
+                remedy: evidence.remedies.checkDisk(of: late.isEmpty ? evidence.observation.members.map(\.name) : late))
+        ]
     }
 
     /// The finding for pairs of members that both know a leader; the health inspection reports the others.

@@ -10,6 +10,7 @@ public enum CheckCatalogue {
         RaftCheck(),
         LatencyCheck(),
         RequestCheck(),
+        WatchCheck(),
         CertificateCheck(),
         VersionCheck(),
         ConfigurationCheck(),

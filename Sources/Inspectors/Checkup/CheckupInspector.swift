@@ -77,6 +77,8 @@ public struct CheckupInspector: Sendable {
         ) { finding in
             // Missing evidence keeps earlier findings open, but does not delay what one round proves.
             if steady.contains(finding.check), codes.contains(finding.code) { return .atOnce }
+            // A repetition is its own confirmation.
+            if finding.code == .leaderChanges, codes.contains(finding.code) { return .atOnce }
             if paused.contains(finding.check) || evidence.cannotClear(finding) { return .kept }
             if CheckCatalogue.passing.contains(finding.code), !codes.contains(finding.code) { return .atOnce }
             return steady.contains(finding.check) || decisive.contains(finding.check) ? .atOnce : .confirmed
@@ -144,38 +146,10 @@ public struct CheckupInspector: Sendable {
 }
 
 extension CheckupEvidence {
-    /// How long work lets checks rest; afterwards they judge although it continues, because it may never end.
-    private static let workLimit = Duration.seconds(3600)
+    /// The change of members during which checks rest; nil if there is none.
+    var work: String? { cluster?.work(at: observation.takenAt) }
 
-    /// The change of members that is in progress; nil if there is none, or if it has taken too long.
-    var work: String? {
-        guard let cluster else { return nil }
-        let (status, now) = (cluster.status, observation.takenAt)
-        func isRecent(_ start: Timestamp?) -> Bool { start.map { now - $0 < Self.workLimit } ?? false }
-        // Clients that still connect in the old way can delay a change for days, while no member changes.
-        if let progress = status.conditions[.progressing], progress.status == .true,
-            !["WaitingForClients", ClusterDisruption.waitReason, EtcdRollout.waitReason].contains(progress.reason),
-            isRecent(progress.lastTransitionTime)
-        {
-            return "the controller changes members"
-        }
-        if let operation = status.operation, operation.state == .running, isRecent(operation.startTime) {
-            return "an operation is in progress"
-        }
-        if let action = status.action, isRecent(action.startTime) { return "the controller changes members" }
-        if cluster.isRetired { return "the cluster is retired" }
-        // A message says why the members still run.
-        if cluster.spec.hibernated, status.hibernation?.message.isEmpty ?? true { return "the cluster is hibernated" }
-        return nil
-    }
-
-    /// When the controller last ended a change; nil if it has made none, or makes one now.
-    ///
-    /// The condition Progressing covers requested operations too, such as a new leader.
-    var workEnd: Timestamp? {
-        let progress = cluster?.status.conditions[.progressing]
-        return progress?.status == .false ? progress?.lastTransitionTime : nil
-    }
+    var workEnd: Timestamp? { cluster?.workEnd }
 
     /// Whether evidence is missing that could show that a finding is over.
     func cannotClear(_ finding: Finding) -> Bool {

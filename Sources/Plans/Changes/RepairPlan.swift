@@ -147,6 +147,7 @@ struct RepairPlan {
         if situation.outvoted.contains(member.name) {
             return "the data of \(member.name) differs from the majority"
         }
+        if member.lacksVote == true { return "\(member.name) is listed as a voter, but has no vote" }
         switch situation.processes[member.name]?.trouble {
         case .dataLost: return "\(member.name) lost its data"
         case .dataDamaged: return "the data of \(member.name) is damaged"

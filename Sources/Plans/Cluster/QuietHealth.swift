@@ -75,7 +75,7 @@ package struct QuietHealth: Sendable {
         var builder: ClusterStatusBuilder = ClusterStatusBuilder(now: newest.takenAt)
         builder.health = newest
         var shown: EtcdCluster = cluster
-        builder.updateMembers(&shown.status)
+        builder.updateMembers(&shown)
         shown.status.history = HistoryJudge(newest, of: cluster).history
         if let index = shown.status.inspections.firstIndex(where: { $0.type == .health }) {
             shown.status.inspections[index].time = time

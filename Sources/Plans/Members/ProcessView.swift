@@ -10,6 +10,8 @@ package struct ProcessView: Equatable, Sendable {
     package var newRestarts: Int64
     /// Why the process ended the last time, if it exited since the last call.
     package var lastExit: String = ""
+    /// Whether a signal or a panic has caused that exit, and not something that prevents a start.
+    package var hasCrashed: Bool = false
     package var message: String
     /// Why the process does not run; nil if it runs or was stopped.
     package var trouble: MemberTrouble?

@@ -30,7 +30,7 @@ package struct ClusterStatusBuilder {
 
     package mutating func update(_ cluster: inout EtcdCluster) {
         let generation = cluster.metadata.generation
-        updateMembers(&cluster.status)
+        updateMembers(&cluster)
         updateLearners(&cluster)
         for (name, process) in processes.sorted(by: { $0.key < $1.key }) where !process.lastExit.isEmpty {
             // A member that is restarted within a second would otherwise leave no trace in the status.
@@ -66,7 +66,15 @@ package struct ClusterStatusBuilder {
         }
     }
 
-    func updateMembers(_ status: inout EtcdClusterStatus) {
+    func updateMembers(_ cluster: inout EtcdCluster) {
+        let counter: RepetitionCounter = RepetitionCounter(
+            after: cluster, health: health, exited: Set(processes.filter { $0.value.newRestarts > 0 }.keys),
+            crashed: Set(processes.filter(\.value.hasCrashed).keys), at: now)
+        updateMembers(&cluster.status)
+        counter.count(in: &cluster.status)
+    }
+
+    private func updateMembers(_ status: inout EtcdClusterStatus) {
         let planned = status.members
         guard let health else {
             for index in status.members.indices {
@@ -84,6 +92,8 @@ package struct ClusterStatusBuilder {
             if member.isPromotion(of: entry) { entry.joiningFor = nil }
             let endpoint = entry.endpoint
             entry.update(from: member)
+            entry.lacksVote = member.lacksVote(in: status) ? true : nil
+            if entry.lacksVote == true, entry.message.isEmpty { entry.message = "is listed as a voter, but has no vote" }
             // The observation may have the private address, which clients must not get.
             if status.restore != nil, !entry.peerURL.isEmpty { entry.endpoint = endpoint }
             if health.isForeign(member), let id = member.status.answer?.answer.clusterID {
@@ -111,8 +121,8 @@ package struct ClusterStatusBuilder {
                 hasAnswered || seen[index].revision == nil ? nil : seen[index].figuresTime ?? status.observedTime
         }
         status.members = seen.sorted { $0.name < $1.name }
-        status.readyMembers = health.members.count {
-            !$0.isLearner && $0.linearizableRead.answer != nil && !health.isForeign($0)
+        status.readyMembers = health.members.count { [status] in
+            !$0.isLearner && $0.linearizableRead.answer != nil && !health.isForeign($0) && !$0.lacksVote(in: status)
         }
         status.leader = status.members.first { $0.role == .leader }?.name ?? ""
         let samples = health.members.filter { !health.isForeign($0) }.compactMap { $0.status.answer?.answer }

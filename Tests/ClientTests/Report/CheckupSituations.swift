@@ -31,7 +31,7 @@ struct CheckupSituations {
         Trouble(isIdle: true, fileSystem: "tmpfs"), Trouble(version: "3.4.23"), Trouble(hasMetrics: false),
         Trouble(values: ["heap_inuse": 4e9]), Trouble(soaring: ["cpu_seconds", "handled_total"]),
         Trouble(quota: 2e10), Trouble(flags: ["--auto-compaction-retention=1"], soaring: ["compact"]),
-        Trouble(revision: 1 << 20),
+        Trouble(revision: 1 << 20), Trouble(values: ["slow_watcher": 5000]),
     ]
 
     /// All findings about a cluster.

@@ -104,6 +104,20 @@ struct CheckTests {
                 cluster.members[index].values[RaftCheck.leaderChanges] = 2
             }
         },
+        Case("a client reads no events", "WatchersSlow") { cluster in
+            cluster.members[1].values[WatchCheck.slow] = 1
+            cluster.members[1].values[WatchCheck.pending] = 128
+        },
+        Case("a member cannot serve its watchers", "WatchersSlow") { $0.members[0].values[WatchCheck.slow] = 5000 },
+        Case("events pile up", "WatchersSlow") { $0.members[0].values[WatchCheck.pending] = 50_000 },
+        Case("some watchers are always catching up") { $0.members[0].values[WatchCheck.slow] = 40 },
+        Case("many events are on their way") { $0.members[0].values[WatchCheck.pending] = 2000 },
+        Case("the gauges of watchers fall below zero") { cluster in
+            for series in WatchCheck().series { cluster.members[0].values[series] = -300 }
+        },
+        Case("the raft term rises by five", "LeaderChanges") { cluster in
+            for index in 0..<3 { cluster.members[index].status.raftTerm += 5 }
+        },
         Case("writes wait for the members", "ProposalsPending") { cluster in
             cluster.members[0].values[MetricSeries("etcd_server_proposals_pending")] = 100
         },

@@ -37,7 +37,7 @@ struct SimulatedCluster {
                 .processStart: 1000, QuotaCheck.quota: 2_147_483_648, SkewCheck.files: 30,
                 MetricSeries("process_max_fds"): 1024, MetricSeries("etcd_server_has_leader"): 1,
                 MetricSeries("etcd_server_proposals_pending"): 2, RaftCheck.leaderChanges: 1,
-                CompactionCheck.compacted: -1, CompactionCheck.compactions: 0,
+                CompactionCheck.compacted: -1, CompactionCheck.compactions: 0, WatchCheck.slow: 0,
             ]
             return member
         }

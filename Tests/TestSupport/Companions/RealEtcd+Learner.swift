@@ -3,6 +3,16 @@ extension RealEtcd {
     ///
     /// `body` gets its ID and its peer URL. The cluster must have no TLS.
     public func withPromotedLearner(named name: String, _ body: (String, String) async throws -> Void) async throws {
+        try await withLearner(named: name) { id, peerURL in
+            try await eventually("\(name) is promoted", timeout: .seconds(60)) {
+                (try? await etcdctl("member", "promote", id)) != nil
+            }
+            try await body(id, peerURL)
+        }
+    }
+
+    /// The same for a member that stays a learner.
+    public func withLearner(named name: String, _ body: (String, String) async throws -> Void) async throws {
         let urls: [String] = try FreePort.next(2).map { "http://127.0.0.1:\($0)" }
         let added: String = try await etcdctl("member", "add", name, "--learner", "--peer-urls", urls[1])
         let id: String = String(added.split(separator: " ").dropFirst().first ?? "")
@@ -17,9 +27,6 @@ extension RealEtcd {
         do {
             try await eventually("\(name) has started", timeout: .seconds(60)) {
                 try await etcdctl("member", "list").contains(urls[0])
-            }
-            try await eventually("\(name) is promoted", timeout: .seconds(60)) {
-                (try? await etcdctl("member", "promote", id)) != nil
             }
             try await body(id, urls[1])
         } catch {

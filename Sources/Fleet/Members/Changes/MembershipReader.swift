@@ -58,7 +58,7 @@ package struct MembershipReader: Sendable {
             throw ChangeRefusal(reason: "NoQuorum", description: "no member of \(cluster.displayName) serves")
         }
         let list = try await client.memberList(linearizable: true, timeout: Self.patience)
-        let serving = Set(health.members.filter(\.isServing).compactMap(\.id))
+        let serving = Set(health.members.filter { $0.isServing && !$0.lacksVote(in: cluster.status) }.compactMap(\.id))
         let samples = health.members.compactMap { $0.status.answer?.answer }
         let members = list.members.map { member in
             ConfirmedMembers.Entry(
