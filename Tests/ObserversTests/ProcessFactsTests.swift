@@ -54,7 +54,9 @@ struct ProcessFactsTests {
             member.client = nil
             let quotas = ProcessFacts(finder: finder)
             func quota() async -> ByteCount? {
-                await quotas.read([(member, seen.members[0])], target, named: "a", timeout: .seconds(1))[0].quota.map { ByteCount($0) }
+                await quotas.read([(member, seen.members[0])], target, named: "a", timeout: .seconds(1))[0].quota.map {
+                    ByteCount($0)
+                }
             }
             #expect(await quota() == nil)
             let checkup = await CheckupObserver(finder: finder, selection: CheckCatalogue.selection)

@@ -115,7 +115,9 @@ final class ProcessFacts: Sendable {
         }
     }
 
-    private static func take(_ page: Evidence<[UInt8]>, of member: MemberHealth, needsQuota: Bool, into entry: inout Entry) {
+    private static func take(
+        _ page: Evidence<[UInt8]>, of member: MemberHealth, needsQuota: Bool, into entry: inout Entry
+    ) {
         guard let bytes = page.answer else {
             entry.due = entry.lastProbe + retry
             return

@@ -92,7 +92,9 @@ struct RaftCheck: Check {
         // In a rolling restart by the owner, each member stops once, and may be the leader then.
         let members: [MemberStatus] = cluster.status.members
         let restarts: [Int64] = members.compactMap(\.restartSeries).filter { isRecent($0.lastTime) }.map(\.count)
-        guard cluster.spec.provider == .imported, !restarts.isEmpty, restarts.allSatisfy({ $0 == 1 }) else { return all }
+        guard cluster.spec.provider == .imported, !restarts.isEmpty, restarts.allSatisfy({ $0 == 1 }) else {
+            return all
+        }
         return max(0, all - restarts.count - members.count { $0.phase == .unreachable })
     }
 

@@ -36,7 +36,8 @@ struct WatchCheck: Check {
             guard Self.isBehind(reading.metrics, evidence, limits) else { return false }
             // A checkup confirms its findings in the next round, so clear figures need no earlier one.
             let isClear: Bool =
-                reading[Self.slow] ?? 0 >= limits["slowWatchers"] && reading[Self.pending] ?? 0 >= limits["pendingEvents"]
+                reading[Self.slow] ?? 0 >= limits["slowWatchers"]
+                && reading[Self.pending] ?? 0 >= limits["pendingEvents"]
             return isClear && evidence.cluster != nil
                 || reading.earlier.map { Self.isBehind($0, evidence, limits) } ?? false
         }

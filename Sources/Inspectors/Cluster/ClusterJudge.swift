@@ -1,17 +1,10 @@
 package import Model
 
-extension FindingCode {
-    /// A member ended unexpectedly a short time ago, and the controller restarted or replaced it.
-    static let memberRestarted: FindingCode = "MemberRestarted"
-}
-
 /// Judges a cluster from its stored records: all findings of its report that no inspection has made.
 package struct ClusterJudge {
     /// The remedy for records that the controller no longer updates.
     static let controllerRemedy: Remedy =
         "Run `lodestone wait --for ready`. If the controller is not ready, read its log."
-    /// How long a restart is news.
-    private static let period = Duration.seconds(600)
 
     package let backup: BackupFindings
     package let drill: DrillFindings
@@ -39,7 +32,7 @@ package struct ClusterJudge {
         var all: [Finding] = [phase(inspected), pause, hibernation].compactMap(\.self) + backup.findings
         all +=
             [backup.endedBackups(losing: loss), drill.finding, backup.missingBackup].compactMap(\.self)
-            + restartFindings
+            + RestartJudge(cluster: cluster, now: now).findings
         if let failing = FailingChange.finding(of: cluster, at: now) { all.append(failing) }
         all += SourceFindings.findings(of: cluster) + SharedNode.findings(of: cluster)
         all += ProtectionFindings(cluster: cluster, backups: backup.backups, gateways: gateways).findings
@@ -121,28 +114,5 @@ package struct ClusterJudge {
             isStopping ? message : "the members still run although spec.hibernated is true: \(message)",
             remedy: StoppedWorkRemedy.remedy(awaiting: cluster.status.hibernation?.awaitedHosts ?? [])
                 ?? "If this does not end by itself, run \(edit) and correct the spec.")
-    }
-
-    /// Reports members that ended unexpectedly and serve again.
-    ///
-    /// They are often down for less than a second, which no report would show.
-    private var restartFindings: [Finding] {
-        guard cluster.status.phase.isWhole else { return [] }
-        let names = Set(cluster.status.members.map(\.name))
-        var newest: [String: Timestamp] = [:]
-        for error in cluster.status.lastErrors {
-            guard let name = names.first(where: error.isExit), let time = error.observedAt, now - time < Self.period
-            else { continue }
-            newest[name] = max(newest[name] ?? time, time)
-        }
-        return newest.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { name, time in
-            // Each end of a process is counted, and only a new member begins at 0 again.
-            let isNew: Bool = cluster.status.members.contains { $0.name == name && $0.restarts == 0 }
-            return Finding(
-                .memberRestarted, .info, members: [name],
-                "\(name) ended unexpectedly and was \(isNew ? "replaced by a new member" : "restarted")",
-                remedy: "Run \(cluster.metadata.command("describe ec \(cluster.metadata.name)")) to see why it ended.",
-                since: time)
-        }
     }
 }

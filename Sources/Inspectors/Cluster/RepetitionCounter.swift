@@ -39,7 +39,8 @@ package struct RepetitionCounter {
                 continue
             }
             // The kernel computes the time from its clock, so two readings can differ by a second.
-            let isNew: Bool = start.flatMap { new in before.processStartTime.map { abs((new - $0).seconds) > 1 } } ?? false
+            let isNew: Bool =
+                start.flatMap { new in before.processStartTime.map { abs((new - $0).seconds) > 1 } } ?? false
             if isNew || before.processStartTime == nil { status.members[index].processStartTime = start }
             let restarts: Int64 =
                 former.spec.provider == .local
@@ -77,7 +78,8 @@ package struct RepetitionCounter {
         let isOther: Bool = before.pid != member.pid || !member.node.isEmpty && before.startTime != member.startTime
         guard before.pid != nil, isOther, before.formerSettings == nil else { return false }
         // Nobody reports the exit if a Pod or a machine is lost, or if no controller runs.
-        return crashed.contains(member.name) || before.servingTime != nil && (exited.contains(member.name) || !isPlanned)
+        return crashed.contains(member.name)
+            || before.servingTime != nil && (exited.contains(member.name) || !isPlanned)
     }
 
     /// Each start of the only voter begins a raft term, so the term also counts the starts that no probe has seen.

@@ -124,7 +124,9 @@ package struct ClusterSituation {
 
     /// The voting members, for the guard of the quorum.
     package var electorate: [QuorumGuard.Voter] {
-        voters.map { QuorumGuard.Voter(id: $0.id ?? 0, name: $0.name, isServing: $0.isServing && !$0.lacksVote(in: status)) }
+        voters.map {
+            QuorumGuard.Voter(id: $0.id ?? 0, name: $0.name, isServing: $0.isServing && !$0.lacksVote(in: status))
+        }
     }
 
     /// The end of a message that names the voting members which do not serve; empty if all do.

@@ -93,7 +93,9 @@ package struct ClusterStatusBuilder {
             let endpoint = entry.endpoint
             entry.update(from: member)
             entry.lacksVote = member.lacksVote(in: status) ? true : nil
-            if entry.lacksVote == true, entry.message.isEmpty { entry.message = "is listed as a voter, but has no vote" }
+            if entry.lacksVote == true, entry.message.isEmpty {
+                entry.message = "is listed as a voter, but has no vote"
+            }
             // The observation may have the private address, which clients must not get.
             if status.restore != nil, !entry.peerURL.isEmpty { entry.endpoint = endpoint }
             if health.isForeign(member), let id = member.status.answer?.answer.clusterID {

@@ -81,7 +81,9 @@ package final class MemberProcesses: Sendable {
                 var view = view(of: report.state, restarts: exits?.count ?? 0)
                 view.lastExit = exits?.last.description ?? ""
                 view.hasCrashed =
-                    exits.map { [.killed, .terminated, .outOfMemory, .memoryLimit, .panicked].contains($0.last.reason) }
+                    exits.map {
+                        [.killed, .terminated, .outOfMemory, .memoryLimit, .panicked].contains($0.last.reason)
+                    }
                     ?? false
                 view.isOutdated = Self.isOutdated(report, member)
                 view.resources = report.process?.resources
