@@ -81,7 +81,7 @@ struct RaftCheck: Check {
                 + (lag > 0 ? ", the slowest member is \(lag.counted("entry", "entries")) behind" : ""), findings)
     }
 
-    /// The recent changes of the leader that nobody has asked for.
+    /// The recent changes of the leader that were not planned.
     ///
     /// The raft term needs no metrics and no running member, and the metrics are exact where it is not.
     private static func changes(_ evidence: CheckupEvidence) -> Int {

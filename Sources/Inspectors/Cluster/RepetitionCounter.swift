@@ -77,7 +77,7 @@ package struct RepetitionCounter {
         // Each container has the same process IDs.
         let isOther: Bool = before.pid != member.pid || !member.node.isEmpty && before.startTime != member.startTime
         guard before.pid != nil, isOther, before.formerSettings == nil else { return false }
-        // Nobody reports the exit if a Pod or a machine is lost, or if no controller runs.
+        // No host reports the exit if a Pod or a machine is lost, or if no controller runs.
         return crashed.contains(member.name)
             || before.servingTime != nil && (exited.contains(member.name) || !isPlanned)
     }

@@ -147,7 +147,7 @@ struct RepetitionTests {
             world = World(true)
             world.restart(2, times: 3, isReported: true)
         },
-        Case("a Local member ends three times while nobody watches", "MemberRestarted") { world in
+        Case("a Local member ends three times while no controller runs", "MemberRestarted") { world in
             world = World(true)
             world.restart(2, times: 3)
         },
@@ -174,7 +174,7 @@ struct RepetitionTests {
         },
     ]
 
-    @Test("Only repetition that nobody planned is a warning, and it ends by itself", arguments: cases)
+    @Test("Only unplanned repetition is a warning, and it ends by itself", arguments: cases)
     func judge(_ test: Case) {
         var world = World()
         test.story(&world)
