@@ -98,13 +98,11 @@ struct RecordDescription {
         guard kind != Event.kind else { return [] }
         guard !events.isEmpty else { return section("Events", ["none"]) }
         var table = TextTable(["LAST SEEN", "COUNT", "TYPE", "REASON", "MESSAGE"], rightAligned: [1])
-        let sorted = events.sorted {
-            ($0.lastTimestamp ?? Timestamp(secondsSinceEpoch: 0))
-                < ($1.lastTimestamp ?? Timestamp(secondsSinceEpoch: 0))
-        }
-        for event in sorted {
+        for event in events.sorted(by: { $0.precedes($1) }) {
+            // A repeated event stands at its last occurrence.
+            let since: String = event.firstTimestamp.map { event.count > 1 ? " in \(age($0))" : "" } ?? ""
             table.add([
-                .init(event.lastTimestamp.map { "\(age($0)) ago" } ?? "-"), .init(String(event.count)),
+                .init(event.lastTimestamp.map { "\(age($0)) ago" } ?? "-"), .init("\(event.count)\(since)"),
                 .init(event.type, event.type == "Normal" ? nil : .yellow), .init(event.reason), .init(event.message),
             ])
         }

@@ -52,10 +52,7 @@ struct EventsCommand: Command {
         let query = try query(connection)
         let list = try await connection.client.list(query)
         let events = try list.items.map { ($0, try Event(answer: $0)) }.filter { isWanted($0.1) }
-            .sorted {
-                ($0.1.lastTimestamp ?? Timestamp(secondsSinceEpoch: 0))
-                    < ($1.1.lastTimestamp ?? Timestamp(secondsSinceEpoch: 0))
-            }
+            .sorted { $0.1.precedes($1.1) }
         if output.isDocument {
             try session.console.write(output.text(of: .list(of: events.map(\.0))))
             return .success
