@@ -49,7 +49,10 @@ package struct ClusterStatusBuilder {
         cluster.status.conditions.set(ready(cluster), at: now, generation: generation)
         cluster.status.conditions.set(available(cluster, quorum: quorum), at: now, generation: generation)
         cluster.status.conditions.set(consistent(cluster), at: now, generation: generation)
-        if let name = judgement?.findings.first(where: { $0.code == .slowProbe })?.members.first {
+        if let late = judgement?.findings.first(where: { $0.code == .readsTimeOut }) {
+            let slow: Condition = Condition(.slow, .true, reason: late.code.rawValue, message: late.message)
+            cluster.status.conditions.set(slow, at: now, generation: generation)
+        } else if let name = judgement?.findings.first(where: { $0.code == .slowProbe })?.members.first {
             let slow: Condition = Condition(.slow, .true, reason: "SlowProbe", message: "\(name) is slow")
             cluster.status.conditions.set(slow, at: now, generation: generation)
         } else {
