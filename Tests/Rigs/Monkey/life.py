@@ -44,6 +44,7 @@ class Life:
         self.protections = Protections(self.complain, self.judged)
         self.manifest = {}  # The spec that the user has applied first.
         self.history = []  # Edits that the user may revert.
+        self.visible_edits = []  # The edits of a size or a version, with their times.
         self.passing = []  # Edits that the user takes back.
         self.debts = []  # Checks that wait until the cluster has settled.
         self.troubles, self.timers, self.calm_since = set(), [], 0
@@ -120,7 +121,10 @@ class Life:
             return self.protections.announce(record, spec) if (kind, name) == ('ec', self.current) else spec
         kind, name = target or ('ec', self.current)
         self.log(f'  edit {path}: {json.dumps(value)}')
+        began = time.time()
         former = self.lab.change(kind, name, changed)
+        if former and kind == 'ec' and path in ('size', 'version') and value not in (None, dig(former, path)):
+            self.visible_edits.append((began, time.time(), name, path))
         if not re.match(r'\d+d|\d\d+h', dig(former, 'backup.log.retention', '1d')):  # No life lasts so long.
             self.log_released_until = time.time()
         if former and remember and 'edit' not in self.troubles:

@@ -23,6 +23,7 @@ from retired import steps as retirements
 from specs import fields
 from specs.protection import OFF
 from status import advice, hands
+from status.history import HistoryOracle
 from status.oracle import StatusOracle
 from system import within
 
@@ -108,6 +109,8 @@ def live(life, numbers):
     promises = Promises(life)
     promises.observe()
     life.repeat(2, promises.observe)
+    history = HistoryOracle(life)
+    life.repeat(1, history.look)
     for step in life.plan.steps:
         if step.number in numbers and not life.complaints:
             time.sleep(step.pause)
@@ -127,6 +130,7 @@ def live(life, numbers):
         restores.await_check(life)
         settling.check_key_finding(life)
         settling.check_report(life)
+        history.check()
         restores.check_drill(life)
         for debt in life.debts:
             debt()
