@@ -117,6 +117,7 @@ public enum ControllerLoops {
             parts.deletionWatch(logger: logger), parts.stoppedWork,
             WatchedLogs(store: parts.store, logs: parts.probes.logs), parts.idleTimes,
             FindingLog(problems: notifying.problems, events: parts.events, logger: logger),
+            JournalSweeper(store: parts.store, logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(
                 store: parts.store, hosts: parts.local.hosts, remains: parts.local.remains, age: options.quarantineAge,

@@ -7,8 +7,6 @@ import System
 /// The file has the same format in both cases: it holds the records themselves, or a view of them. So a move copies
 /// the records to or from the log, compares both sides, and renames the file last. It can be repeated after a kill.
 extension RecordStore {
-    private static let commitLimit = (records: 100, bytes: 1 << 20)
-
     /// Moves the records of a closed store into a log.
     ///
     /// - Returns: what both sides have.
@@ -21,12 +19,44 @@ extension RecordStore {
         }
         let lock = try StoreLock(options)
         defer { withExtendedLifetime(lock) {} }
-        let digest = try await copy(options, to: log, now)
-        try rename(options.ownPath, to: options.viewPath)
+        let digest = try await MoveSteps.copy(options, to: log, now)
+        try MoveSteps.rename(options.ownPath, to: options.viewPath)
         return digest
     }
 
-    private static func copy(
+    /// Moves the records of a log into the file of this controller, which must be the only one left.
+    ///
+    /// - Returns: what both sides have.
+    /// - Throws: `.locked` while this controller runs; `.unavailable` if the log does not answer.
+    public static func move(
+        _ options: StoreOptions, from log: any MovableLog
+    ) async throws(StoreError) -> StoreDigest {
+        var shared = options
+        shared.log = log
+        let retirement = try await RecordMover.reaching(log) { () async throws(CommitLogError) in
+            try await log.retirement()
+        }
+        let digest: StoreDigest
+        if let retirement {
+            digest = try MoveSteps.retired(shared, retirement)
+        } else {
+            // Opening the store brings its view up to date.
+            let store = try await open(shared)
+            await store.close()
+            digest = try await MoveSteps.retire(shared, log)
+        }
+        let lock = try StoreLock(options)
+        defer { withExtendedLifetime(lock) {} }
+        try MoveSteps.rename(options.viewPath, to: options.ownPath)
+        return digest
+    }
+}
+
+/// The steps of both moves.
+private enum MoveSteps {
+    private static let commitLimit = (records: 100, bytes: 1 << 20)
+
+    static func copy(
         _ options: StoreOptions, to log: any MovableLog, _ now: Timestamp
     ) async throws(StoreError) -> StoreDigest {
         let (connection, vault, _) = try StoreFile(path: options.ownPath).openForWriting(options, at: now)
@@ -44,6 +74,12 @@ extension RecordStore {
             let commit = next
             last = try await mover.reaching { () async throws(CommitLogError) in try await log.append(commit) }
             head = commit.revision
+        }
+        var name: String = ""
+        while case let pages = try mover.pages(after: name, limit: commitLimit), let end = pages.last {
+            let commit: LoggedCommit = LoggedCommit(base: head, revision: head, changes: pages, position: last)
+            last = try await mover.reaching { () async throws(CommitLogError) in try await log.append(commit) }
+            name = end.name
         }
         let (copied, position) = try await mover.digestOfLog()
         guard own == copied else {
@@ -82,34 +118,7 @@ extension RecordStore {
         }
     }
 
-    /// Moves the records of a log into the file of this controller, which must be the only one left.
-    ///
-    /// - Returns: what both sides have.
-    /// - Throws: `.locked` while this controller runs; `.unavailable` if the log does not answer.
-    public static func move(
-        _ options: StoreOptions, from log: any MovableLog
-    ) async throws(StoreError) -> StoreDigest {
-        var shared = options
-        shared.log = log
-        let retirement = try await RecordMover.reaching(log) { () async throws(CommitLogError) in
-            try await log.retirement()
-        }
-        let digest: StoreDigest
-        if let retirement {
-            digest = try retired(shared, retirement)
-        } else {
-            // Opening the store brings its view up to date.
-            let store = try await open(shared)
-            await store.close()
-            digest = try await retire(shared, log)
-        }
-        let lock = try StoreLock(options)
-        defer { withExtendedLifetime(lock) {} }
-        try rename(options.viewPath, to: options.ownPath)
-        return digest
-    }
-
-    private static func retire(
+    static func retire(
         _ options: StoreOptions, _ log: any MovableLog
     ) async throws(StoreError) -> StoreDigest {
         let (connection, vault, _) = try StoreFile(path: options.viewPath).openForWriting(options, at: .now)
@@ -129,7 +138,7 @@ extension RecordStore {
     }
 
     /// Checks that the view of this controller has all records of a log that has ended.
-    private static func retired(
+    static func retired(
         _ options: StoreOptions, _ end: (number: Int64, revision: Int64)
     ) throws(StoreError) -> StoreDigest {
         let path = File.hasContent(options.viewPath) ? options.viewPath : options.ownPath
@@ -146,7 +155,7 @@ extension RecordStore {
     }
 
     /// Renames a closed database file; one that has its new name already stays.
-    private static func rename(_ old: String, to new: String) throws(StoreError) {
+    static func rename(_ old: String, to new: String) throws(StoreError) {
         guard File.hasContent(old) else { return }
         guard !File.hasContent(old + "-wal") else {
             throw .unavailable(
@@ -201,8 +210,9 @@ private struct RecordMover {
         var size = 0
         let newest = try translating { () throws(SQLiteError) in
             try connection.query(
-                "SELECT kind, namespace, name, revision, document FROM records WHERE revision > ?1 ORDER BY revision",
-                [.integer(head)]
+                "SELECT kind, namespace, name, revision, document FROM records "
+                    + "WHERE revision > ?1 AND (kind < ?2 OR kind > ?2) ORDER BY revision",
+                [.integer(head), .text(JournalPages.kind)]
             ) { columns in
                 let bytes = columns.bytes(4)
                 guard changes.isEmpty || changes.count < limit.records && size + bytes.count < limit.bytes else {
@@ -221,6 +231,26 @@ private struct RecordMover {
             return head < newest ? LoggedCommit(base: head, revision: newest, changes: []) : nil
         }
         return LoggedCommit(base: head, revision: last.revision, changes: changes)
+    }
+
+    /// Returns the next pages of the journal by their names, because they share their revisions.
+    func pages(after name: String, limit: (records: Int, bytes: Int)) throws(StoreError) -> [LoggedChange] {
+        var (pages, size): ([LoggedChange], Int) = ([], 0)
+        try translating { () throws(SQLiteError) in
+            try connection.query(
+                "SELECT name, revision, document FROM records WHERE kind = ?1 AND namespace = '' AND name > ?2 "
+                    + "ORDER BY name", [.text(JournalPages.kind), .text(name)]
+            ) { columns in
+                let bytes: [UInt8] = columns.bytes(2)
+                size += bytes.count
+                pages.append(
+                    LoggedChange(
+                        kind: JournalPages.kind, namespace: "", name: columns.text(0), revision: columns.integer(1),
+                        document: bytes))
+                return pages.count < limit.records && size < limit.bytes
+            }
+        }
+        return pages
     }
 
     func digest() throws(StoreError) -> StoreDigest {
@@ -268,7 +298,7 @@ private struct RecordMover {
             document = try vault.opened(document, of: id, at: record.revision, path: options.place)
         }
         let head = Array("\(record.kind)\0\(record.namespace)\0\(record.name)\0\(record.revision)\0".utf8)
-        digest.records += 1
+        if record.kind != JournalPages.kind { digest.records += 1 }
         for (index, byte) in SHA256.hash(head + document).enumerated() { digest.bytes[index] ^= byte }
     }
 

@@ -11,7 +11,7 @@ internal import Threads
 public final class RecordStore: Sendable {
     let options: StoreOptions
     let writer: RecordWriter
-    private let reader: RecordReader
+    let reader: RecordReader
     private let cache: RecordCache
     let hub: ChangeHub
     /// The records that were encrypted again when the store was opened.
@@ -20,7 +20,7 @@ public final class RecordStore: Sendable {
     /// The task that follows the shared log; nil without a log.
     private let follower: Task<Void, Never>?
     /// The term in which all changes through this object must be made; nil if they need no leader.
-    private let term: Int64?
+    let term: Int64?
 
     private init(
         _ options: StoreOptions, _ sealing: SealingReport, writer: RecordWriter, reader: RecordReader,

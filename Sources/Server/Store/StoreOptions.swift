@@ -16,6 +16,8 @@ public struct StoreOptions: Sendable {
     public var historyByteCount: Int64 = 48 << 20
     /// How long changes are kept, within these limits.
     public var historyAge: Duration = .seconds(3600)
+    /// The bytes of incidents and changes.
+    var journalLimits: JournalLimits = JournalLimits()
 
     /// The log that several controllers share; nil if the store's file holds the records itself.
     public var log: (any CommitLog)?
@@ -34,7 +36,7 @@ public struct StoreOptions: Sendable {
     var place: String { log?.name ?? path }
     /// A number that changes with the known kinds.
     var kindsNumber: Int64 {
-        kinds.map(\.tableName).sorted().reduce(into: Int64(17)) { sum, name in
+        (kinds.map(\.tableName) + [JournalPages.kind]).sorted().reduce(into: Int64(17)) { sum, name in
             for byte in name.utf8 { sum = sum &* 31 &+ Int64(byte) }
         }
     }

@@ -271,12 +271,25 @@ actor RecordReader {
         try reading { (connection, limits) throws(SQLiteError) in
             let (head, compacted): Limits = limits
             var records: [String: Int] = [:]
-            try connection.query("SELECT kind, count(*) FROM records GROUP BY kind", []) { columns in
+            try connection.query(Self.kindsStatement, [.text(JournalPages.kind)]) { columns in
                 records[columns.text(0)] = Int(columns.integer(1))
                 return true
             }
             return (head, compacted, records)
         }
+    }
+
+    /// Two ranges of the index, which skip the pages of the journal.
+    private static let kindsStatement: String = """
+        SELECT kind, count(*) FROM records WHERE kind < ?1 GROUP BY kind
+        UNION ALL SELECT kind, count(*) FROM records WHERE kind > ?1 GROUP BY kind
+        """
+
+    /// Reads pages of the journal, all at one moment.
+    func journal<Result: Sendable>(
+        _ body: @Sendable (JournalPages) throws(SQLiteError) -> Result
+    ) throws(StoreError) -> Result {
+        try reading { (connection, _) throws(SQLiteError) in try body(JournalPages(connection: connection)) }
     }
 
     /// The newest revision, and the revision up to which the history was removed.

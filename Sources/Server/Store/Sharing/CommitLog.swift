@@ -161,3 +161,16 @@ extension LoggedCommit {
         self.init(base: base, revision: revision, changes: logged, term: term)
     }
 }
+
+extension LoggedCommit {
+    /// The bytes up to which a commit with pages is sent; etcd takes 1.5 MiB by default.
+    private static let pagedByteLimit: Int = 1_500_000
+
+    /// Adds pages of the journal, which take no revisions of their own.
+    mutating func add(pages: [LoggedChange]) throws(CommitLogError) {
+        guard !pages.isEmpty else { return }
+        changes += pages
+        let size: Int = changes.reduce(0) { $0 + 100 + $1.name.utf8.count + ($1.document?.count ?? 0) }
+        guard size <= Self.pagedByteLimit else { throw .tooLarge(reason: "it has \(size) bytes") }
+    }
+}

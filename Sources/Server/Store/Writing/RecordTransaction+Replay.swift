@@ -8,6 +8,9 @@ extension RecordTransaction {
     ///
     /// - Throws: `.keyMissing` for a record that was encrypted with an unknown key; `.corrupt`.
     func replay(_ change: LoggedChange) throws(StoreError) {
+        guard change.kind != JournalPages.kind else {
+            return try translating { () throws(SQLiteError) in try journalPages.apply(change) }
+        }
         guard let kind = kinds[change.kind] else { return }
         let id = RecordID(kind, namespace: change.namespace, name: change.name)
         let row = try row(id)
@@ -31,6 +34,10 @@ extension RecordTransaction {
 
     /// Removes the record of a kind, namespace and name.
     func remove(_ identity: [String]) throws(StoreError) {
+        guard identity[0] != JournalPages.kind else {
+            return try replay(
+                LoggedChange(kind: identity[0], namespace: "", name: identity[2], revision: revision, document: nil))
+        }
         guard let kind = kinds[identity[0]] else { return }
         let id = RecordID(kind, namespace: identity[1], name: identity[2])
         if let row = try row(id) { _ = try remove(row) }

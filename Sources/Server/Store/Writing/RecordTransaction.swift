@@ -28,6 +28,10 @@ final class RecordTransaction {
     private(set) var changes: [Change] = []
     /// Whether changes are logged and published; false while a view reads all records again.
     var keepsHistory = true
+    /// The pages of the journal that were written or deleted so far, in order.
+    private(set) var pages: [LoggedChange] = []
+    /// The subjects whose journal has outgrown its limit.
+    var oversized: [JournalSubject] = []
 
     init(
         connection: SQLiteConnection, path: String, kinds: KindTable, vault: RecordVault, cache: RecordCache,
@@ -42,6 +46,8 @@ final class RecordTransaction {
         self.now = now
     }
 
+    var journalPages: JournalPages { JournalPages(connection: connection) }
+
     /// The kind of namespaces, if this store has any.
     var namespaceKind: Kind? { kinds.namespaces }
 
@@ -49,6 +55,7 @@ final class RecordTransaction {
     struct Mark {
         fileprivate let revision: Int64
         fileprivate let changes: Int
+        fileprivate let pages: Int
     }
 
     /// Runs `body`, and rolls back its changes when it throws or when `keep` is false.
@@ -62,7 +69,7 @@ final class RecordTransaction {
     func attempt<Result>(
         keeping isKept: (Result) -> Bool, _ body: (RecordTransaction) throws(StoreError) -> Result
     ) throws(StoreError) -> Result {
-        let mark = Mark(revision: revision, changes: changes.count)
+        let mark = Mark(revision: revision, changes: changes.count, pages: pages.count)
         try run("SAVEPOINT attempt")
         do {
             let result = try body(self)
@@ -90,6 +97,7 @@ final class RecordTransaction {
         try run("ROLLBACK TO attempt")
         revision = mark.revision
         changes.removeLast(changes.count - mark.changes)
+        pages.removeLast(pages.count - mark.pages)
     }
 
     // MARK: Reading
@@ -263,6 +271,14 @@ final class RecordTransaction {
         }
     }
 
+    /// Writes or deletes a page of the journal; it takes no revision of its own, and no watch sees it.
+    func write(_ bytes: [UInt8]?, to name: PageName) throws(SQLiteError) {
+        let page: LoggedChange = LoggedChange(
+            kind: JournalPages.kind, namespace: "", name: name.text, revision: revision, document: bytes)
+        try journalPages.apply(page)
+        pages.append(page)
+    }
+
     // MARK: Log
 
     /// Makes sure that the log holds the state that is about to be replaced, also if it was compacted away.
@@ -304,7 +320,7 @@ final class RecordTransaction {
         try translating { () throws(SQLiteError) in try connection.first(sql, values) { $0.integer(0) } }
     }
 
-    private func translating<Result>(_ body: () throws(SQLiteError) -> Result) throws(StoreError) -> Result {
+    func translating<Result>(_ body: () throws(SQLiteError) -> Result) throws(StoreError) -> Result {
         do {
             return try body()
         } catch {

@@ -11,6 +11,9 @@ actor RecordWriter {
     private struct Batch {
         var revision: Int64
         var changes: [Change] = []
+        /// The last state of each page of the journal that was written, by its name.
+        var pages: [String: LoggedChange] = [:]
+        /// The writes of records.
         var writes = 0
         /// The term in which the controller must still lead, for changes of its loops.
         var term: Int64?
@@ -19,6 +22,8 @@ actor RecordWriter {
         /// The error that ended the transaction early.
         var failure: StoreError?
         let ending: Ending = Ending()
+
+        var isEmpty: Bool { changes.isEmpty && pages.isEmpty }
     }
 
     /// The result of a batch's commit, for the writes that have joined it.
@@ -137,20 +142,23 @@ actor RecordWriter {
     ///   - term: the term in which the controller must still lead; nil if it need not lead.
     ///   - ifUnwieldy: the result if the changes are too large for the shared log; nil to throw.
     ///   - isSlow: whether `body` takes so long that other controllers may always be faster, which is unwieldy too.
+    ///   - journal: where the entries of the history go.
     ///   - body: the reads and changes to perform; it runs again if another controller was faster.
     /// - Returns: the result of `body`.
     /// - Throws: the error of `body`, after its changes were rolled back; or the error of the commit.
     func write<Result: Sendable>(
         keep: Bool = true, term: Int64? = nil, ifUnwieldy: Result? = nil, isSlow: Bool = false,
+        journal: JournalShare = .beside,
         _ body: @Sendable (RecordTransaction) throws(StoreError) -> Result
     ) async throws(StoreError) -> Result {
         var isAlone = false
         var defeats: Int = 0
+        var share: JournalShare = journal
         while true {
             while isBusy || batch.map({ $0.isClosed || isAlone }) ?? false { await turn() }
             let isLeader = batch == nil
             if isLeader { try begin() }
-            let outcome = perform(keep: keep, body)
+            let (outcome, rest): (Swift.Result<Result, StoreError>, JournalRest) = perform(keep: keep, share, body)
             if let term { batch?.term = term }
             if isAlone { batch?.isClosed = true }
             let setback: Setback?
@@ -163,10 +171,13 @@ actor RecordWriter {
                 setback = await commit()
             }
             switch setback {
-            case nil: return try outcome.get()
+            case nil:
+                await rest.finish(with: self)
+                return try outcome.get()
             case .failed(let error): throw error
             case .unseen(let revision):
                 try await reach(revision)
+                await rest.finish(with: self)
                 return try outcome.get()
             case .overtaken(let revision):
                 // The second run of a dry run has seen all that was committed before its call.
@@ -176,7 +187,10 @@ actor RecordWriter {
                 if isSlow, defeats >= Self.mostDefeats, let ifUnwieldy { return ifUnwieldy }
             case .tooLarge(let reason):
                 if isAlone, let ifUnwieldy { return ifUnwieldy }
-                guard !isAlone else { throw .invalid(nil, reason: "the change is too large: \(reason)") }
+                guard !isAlone || share == .beside else {
+                    throw .invalid(nil, reason: "the change is too large: \(reason)")
+                }
+                if isAlone { share = .later }
                 isAlone = true
             case .termEnded:
                 guard term == nil else {
@@ -195,12 +209,13 @@ actor RecordWriter {
     }
 
     private func perform<Result>(
-        keep: Bool, _ body: (RecordTransaction) throws(StoreError) -> Result
-    ) -> Swift.Result<Result, StoreError> {
+        keep: Bool, _ share: JournalShare, _ body: (RecordTransaction) throws(StoreError) -> Result
+    ) -> (Swift.Result<Result, StoreError>, JournalRest) {
+        var rest: JournalRest = JournalRest()
         guard let connection, var current = batch else {
-            return .failure(.unavailable(path: options.path, reason: "it is closed"))
+            return (.failure(.unavailable(path: options.path, reason: "it is closed")), rest)
         }
-        if let failure = current.failure { return .failure(failure) }
+        if let failure = current.failure { return (.failure(failure), rest) }
         // Otherwise each write would copy the changes of all before it.
         batch = nil
         let transaction = RecordTransaction(
@@ -210,19 +225,25 @@ actor RecordWriter {
         if connection.isInAutocommit, case .failure(let error) = outcome {
             current.failure = error
         } else if case .success = outcome {
+            do throws(StoreError) { try rest.note(transaction, share, limits: options.journalLimits) } catch {
+                if connection.isInAutocommit { current.failure = error }
+            }
             current.revision = transaction.revision
             current.changes += transaction.changes
+            for page in transaction.pages { current.pages[page.name] = page }
         }
-        current.writes += 1
-        current.isClosed = options.log != nil && current.changes.count >= Self.sharedLimit
+        if share != .alone { current.writes += 1 }
+        current.isClosed = options.log != nil && current.changes.count + current.pages.count >= Self.sharedLimit
         batch = current
-        return outcome
+        return (outcome, rest)
     }
 
     /// Commits the batch, notifies watchers and all waiting writes, and returns the reason if the commit failed.
     private func commit() async -> Setback? {
-        guard let connection, let ended = batch else { return nil }
+        guard let connection, var ended = batch else { return nil }
         batch = nil
+        // Each commit of a shared log has a new revision.
+        if options.log != nil, ended.changes.isEmpty, !ended.pages.isEmpty { ended.revision += 1 }
         isBusy = true
         var setback = ended.failure.map(Setback.failed)
         if setback == nil {
@@ -232,7 +253,9 @@ actor RecordWriter {
             do throws(Setback) {
                 if let log = options.log { try await append(ended, to: log, connection) }
                 try write(ended, to: connection)
-                figures.add(ended.writes, changes: ended.changes.count, took: start.duration(to: clock.now))
+                if ended.writes > 0 {
+                    figures.add(ended.writes, changes: ended.changes.count, took: start.duration(to: clock.now))
+                }
             } catch {
                 // If only the file could not take the batch, the view reads it from the log.
                 position = former
@@ -253,7 +276,7 @@ actor RecordWriter {
         _ ended: Batch, to log: any CommitLog, _ connection: SQLiteConnection
     ) async throws(Setback) {
         do throws(CommitLogError) {
-            guard !ended.changes.isEmpty else {
+            guard !ended.isEmpty else {
                 let head = try await log.head()
                 guard head == revision else { throw .overtaken(revision: head) }
                 return
@@ -261,6 +284,7 @@ actor RecordWriter {
             var commit = LoggedCommit(
                 ended.changes, vault: vault, base: revision, revision: ended.revision, term: ended.term)
             commit.position = position
+            try commit.add(pages: Array(ended.pages.values))
             position = try await log.append(commit)
         } catch {
             rollBack(connection)
@@ -272,10 +296,10 @@ actor RecordWriter {
         do throws(StoreError) {
             try finish(connection, at: ended.revision, after: ended.changes) {
                 cache.apply(ended.changes)
-                hub.publish(ended.changes)
+                hub.publish(ended.changes, upTo: ended.revision == revision ? nil : ended.revision)
             }
         } catch {
-            throw options.log == nil || ended.changes.isEmpty ? .failed(error) : .unseen(ended.revision)
+            throw options.log == nil || ended.isEmpty ? .failed(error) : .unseen(ended.revision)
         }
     }
 
@@ -350,7 +374,12 @@ actor RecordWriter {
                 "SELECT ifnull(max(revision), 0) FROM changes WHERE revision > ?1 AND time < ?2",
                 [.integer(compacted), .integer(oldest.nanosecondsSinceEpoch)]
             ) { $0.integer(0) } ?? 0
-        let target = max(head - options.historyCount, tooOld, try lastExcessive(connection))
+        // Changes are counted, not revisions, because the journal takes some of those.
+        let tooMany: Int64? = try connection.first(
+            "SELECT revision FROM changes WHERE revision > ?1 ORDER BY revision DESC LIMIT 1 OFFSET ?2",
+            [.integer(compacted), .integer(options.historyCount)]
+        ) { $0.integer(0) }
+        let target = max(tooMany ?? 0, tooOld, try lastExcessive(connection))
         guard target > compacted else { return compacted }
         // A state that a newer change replaced belongs to that change, so it is kept.
         try connection.run(
