@@ -28,7 +28,7 @@ struct Bench {
     ]
     private static let onTheirOwn = [
         "migrate", "exact", "legacy", "fleet", "protected", "realistic", "members", "start", "list", "watch", "records",
-        "dashboard", "logs", "gateway", "flood", "harm", "merge",
+        "dashboard", "logs", "gateway", "flood", "harm", "merge", "period",
     ]
     private static let all = onDatabase + onTheirOwn
 
@@ -60,6 +60,7 @@ struct Bench {
         case "fleet": try await FleetBenchmark(options).run()
         case "protected": try await ProtectedFleetBenchmark(options, .protected).run()
         case "realistic": try await ProtectedFleetBenchmark(options, .realistic).run()
+        case "period": try await PeriodBenchmark(options).run()
         case "members": try await MembersBenchmark(options).run()
         case "list": try await ListBenchmark(options).run()
         case "dashboard": try await DashboardBenchmark(options).run()

@@ -7,6 +7,8 @@ struct BenchOptions: Sendable {
     var names: [String] = []
     /// The `lodestone` executable.
     var lodestone = ".build/release/lodestone"
+    /// Another `lodestone` executable, whose CPU the benchmark `period` compares.
+    var baseline: String?
     /// Where everything that is written goes.
     var directory = "/tmp"
     /// How often every contender runs.
@@ -76,6 +78,7 @@ struct BenchOptions: Sendable {
         while let word = rest.popFirst() {
             switch word {
             case "--lodestone": lodestone = try rest.popFirst() ?? { throw BenchError("--lodestone needs a path") }()
+            case "--baseline": baseline = try rest.popFirst() ?? { throw BenchError("--baseline needs a path") }()
             case "--directory": directory = try rest.popFirst() ?? { throw BenchError("--directory needs a path") }()
             case "--rounds": rounds = try number(word)
             case "--brief": isBrief = true

@@ -21,14 +21,32 @@ struct ReportCommand: Command {
         }
     }
 
+    /// The values of `--output`.
+    private enum Form: String, OptionValue, CaseIterable {
+        case table
+        case json
+        case yaml
+        case html
+    }
+
     var clusters: [String] = []
     var output = OutputFormat.table
+    var isPage: Bool = false
     var threshold = Threshold.never
     var detail = ReportText.Detail.auto
     var labels: String?
+    var since: PastTime?
     var watches = false
     var interval = Duration.seconds(2)
     var connection = ConnectionOptions()
+
+    private var form: Form {
+        get { isPage ? .html : Form(rawValue: output.rawValue) ?? .table }
+        set {
+            isPage = newValue == .html
+            output = OutputFormat(rawValue: newValue.rawValue) ?? .table
+        }
+    }
 
     /// Above this number of clusters, the controller builds the report.
     private static let largeFleet: Int64 = 200
@@ -43,6 +61,9 @@ struct ReportCommand: Command {
 
         With --watch the report on a terminal is refreshed until Ctrl-C. In a pipe it is printed again when its content
         changes. With --fail-on the watch ends at the first finding of that severity or above.
+
+        With --since the report shows the incidents and changes from then until now, also of deleted clusters. --fail-on
+        then judges the worst state of that period, and --detail full shows every entry.
         """
     static let operands: [Operand<ReportCommand>] = [
         Operand("CLUSTER", \.clusters, completing: .records(EtcdCluster.kind), "Names of clusters; all if not given")
@@ -57,8 +78,8 @@ struct ReportCommand: Command {
                 "Show only clusters with these labels, such as team=a"
             ).orEmpty,
             CommandOption(
-                "output", short: "o", \.output, only: [.table, .json, .yaml],
-                "Output format; use json or yaml in scripts"),
+                "output", short: "o", \.form, only: Form.allCases,
+                "Output format; use json or yaml in scripts, and html with --since for a page"),
             CommandOption(
                 "fail-on", \.threshold,
                 "Exit with code 3 at findings of this severity or above; an unknown state is a warning"
@@ -66,6 +87,8 @@ struct ReportCommand: Command {
             CommandOption(
                 "detail", \.detail,
                 "Lines for a healthy cluster: all (full) or one (brief); auto is full if it is named or the only one"),
+            CommandOption(
+                "since", \.since, "Show what happened since a time or for a duration, such as 12h or 7d; up to 90 days"),
             CommandOption("watch", short: "w", \.watches, "Refresh the report until interrupted"),
             CommandOption("interval", \.interval, "With --watch: time between two refreshes"),
         ] + ConnectionOptions.options.map { $0.within(\.connection) }
@@ -74,13 +97,18 @@ struct ReportCommand: Command {
         CommandExample(
             "lodestone report orders --fail-on critical",
             "Check one cluster in a script: exit code 3 reports a critical finding."),
+        CommandExample("lodestone report --since 12h", "Show what happened last night, and who changed what."),
+        CommandExample("lodestone report --since 30d -o html > month.html", "Write a page on the last 30 days."),
         CommandExample("lodestone report --watch", "Show the whole fleet and refresh the report."),
         CommandExample("lodestone report -o json", "Print the report as JSON."),
     ]
     static let exitCodes = [ExitCode.findings, .unreachable]
 
     func complaint() -> String? {
-        interval < .milliseconds(100) ? "--interval must be at least 100ms" : nil
+        if let since, since.age <= .zero { return "--since must be in the past, such as 12h" }
+        if since == nil, isPage { return "-o html shows a period; add one, such as --since 12h" }
+        if since != nil, watches { return "--since and --watch exclude each other; --watch shows the present" }
+        return interval < .milliseconds(100) ? "--interval must be at least 100ms" : nil
     }
 
     var endsWithVerdict: Bool { !watches }
@@ -103,6 +131,7 @@ struct ReportCommand: Command {
     }
 
     private func show(_ connection: Connection, in session: Session) async throws -> ExitCode {
+        if let since { return try await showPeriod(since: since.time, connection.client, session) }
         if watches {
             return try await ReportWatch(
                 session: session, interval: interval, threshold: threshold.severity,
@@ -130,12 +159,7 @@ struct ReportCommand: Command {
         let path: String = RecordQuery(EtcdCluster.kind, namespace: connection.namespace).collectionPath
         let page: Value = try await client.json("GET", path, [("limit", "1")])
         guard page[path: "metadata", "remainingItemCount"]?.integer ?? 0 >= Self.largeFleet else { return nil }
-        // Of a user who lacks a right, the controller would leave out namespaces or its own findings without a word.
-        for kind in [EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind] {
-            _ = try await client.json(
-                "GET", RecordQuery(kind, namespace: connection.namespace).collectionPath, [("limit", "1")])
-        }
-        if isWholeFleet { _ = try await client.findings() }
+        try await requireRights(to: [EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind], client)
         let isFull: Bool = output.isDocument || detail == .full || !clusters.isEmpty
         let selection: [(String, String)] = [
             ("namespace", connection.namespace ?? ""), ("cluster", clusters.first ?? ""),
@@ -144,6 +168,31 @@ struct ReportCommand: Command {
             "GET", "/report", selection + (isFull ? [] : [("detail", "problems")]))
         var decoding: Decoding = .ignoringUnknownFields
         return StatusReport.decode(answer, &decoding).flatMap { $0.clusters.isEmpty ? nil : $0 }
+    }
+
+    private func showPeriod(since: Timestamp, _ client: APIClient, _ session: Session) async throws -> ExitCode {
+        try await requireRights(
+            to: [EtcdCluster.kind, EtcdInspection.kind, EtcdBackup.kind, EtcdMigration.kind], client)
+        let reading: PeriodReading = try await PeriodReading(
+            since: since, namespace: connection.namespace, clusters: clusters, labels: labels, isFull: detail == .full,
+            from: client)
+        if !reading.hasClusters { try await checkEmptySelection(client, session) }
+        if isPage {
+            try session.console.write(PeriodPage(try reading.report()).html)
+        } else {
+            try reading.print(as: output, in: session)
+        }
+        guard let limit = threshold.severity, let worst = reading.state.severity else { return .success }
+        return worst >= limit ? .findings : .success
+    }
+
+    /// Of a user who lacks a right, the controller would leave out namespaces or its own findings without a word.
+    private func requireRights(to kinds: [Kind], _ client: APIClient) async throws {
+        for kind in kinds {
+            _ = try await client.json(
+                "GET", RecordQuery(kind, namespace: connection.namespace).collectionPath, [("limit", "1")])
+        }
+        if isWholeFleet { _ = try await client.findings() }
     }
 
     /// Whether no option selects a part of the fleet.

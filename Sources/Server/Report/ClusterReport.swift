@@ -39,7 +39,11 @@ public struct ClusterReport: Structure {
     public init() {}
 
     /// The name, with its namespace unless that is `default`.
-    public var displayName: String { namespace == "default" || namespace.isEmpty ? name : "\(namespace)/\(name)" }
+    public var displayName: String { Self.displayName(name, in: namespace) }
+
+    static func displayName(_ name: String, in namespace: String) -> String {
+        namespace == "default" || namespace.isEmpty ? name : "\(namespace)/\(name)"
+    }
 
     public static let fields: [Field<ClusterReport>] = [
         Field("namespace", \.namespace, "The cluster's namespace."),

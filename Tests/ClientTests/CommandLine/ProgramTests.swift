@@ -68,7 +68,7 @@ struct ProgramTests {
             ),
             (
                 "report -o name", .usage,
-                "error: -o: \"name\" is not valid; use one of table, json, yaml\nSee \"lodestone report --help\".\n"
+                "error: -o: \"name\" is not valid; use one of table, json, yaml, html\nSee \"lodestone report --help\".\n"
             ),
             (
                 "scale ec/a", .usage,

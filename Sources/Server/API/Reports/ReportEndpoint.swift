@@ -107,7 +107,7 @@ struct ReportEndpoint: Sendable {
     }
 
     /// Returns the selected part of the fleet, as far as the user may see it now.
-    private func scope(
+    func scope(
         _ request: HTTPServerRequest, of requester: Requester
     ) async throws(APIStatus) -> ReportScope {
         let namespace = request.query("namespace") ?? ""

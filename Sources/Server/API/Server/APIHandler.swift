@@ -299,7 +299,10 @@ package struct APIHandler: Sendable {
             return try SessionEndpoint(access: access, now: now).code(request, of: requester)
         case .report:
             guard let requester else { throw .unknownPath }
-            return try await ReportEndpoint(access: access, reports: reports).respond(request, of: requester)
+            let present: ReportEndpoint = ReportEndpoint(access: access, reports: reports)
+            guard request.query("since") != nil else { return try await present.respond(request, of: requester) }
+            return try await PeriodEndpoint(present: present, store: store, kinds: kinds, now: now())
+                .respond(request, of: requester)
         case .archives(let sha256): return try await archives.respond(request, sha256)
         case .versions:
             guard let requester else { throw .unknownPath }

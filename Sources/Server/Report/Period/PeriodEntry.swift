@@ -41,6 +41,9 @@ public struct PeriodEntry: Structure {
     public var code: FindingCode = ""
     public var severity: Severity?
     public var members: [String] = []
+    /// The inspection, machine or other record that the finding comes from.
+    public var source: String = ""
+    public var impact: Incident.Impact?
     public var user: String = ""
     /// The codes of the incidents that this one explains, which have no entries of their own.
     public var symptoms: [FindingCode] = []
@@ -52,6 +55,8 @@ public struct PeriodEntry: Structure {
     public var subject: String = ""
     public var message: String = ""
     public var details: [String] = []
+    /// Nil unless a user or the controller changed something.
+    public var change: RecordedChange?
 
     public init() {}
 
@@ -70,6 +75,8 @@ public struct PeriodEntry: Structure {
         Field("code", \.code, "The code of the finding."),
         Field("severity", \.severity, "The worst severity of the finding."),
         Field("members", \.members, "The affected members."),
+        Field("source", \.source, "The inspection, machine or other record that the finding comes from."),
+        Field("impact", \.impact, "What the incident meant for clients: Serving, Unknown, NoWrites or NoQuorum."),
         Field("user", \.user, "The user who made the change."),
         Field("symptoms", \.symptoms, "The codes of the findings that this one explains."),
         Field("when", \.when, "The beginning as text, in UTC."),
@@ -77,5 +84,6 @@ public struct PeriodEntry: Structure {
         Field("subject", \.subject, "What the entry is about, as text."),
         Field("message", \.message, "What happened."),
         Field("details", \.details, "Further lines, such as changed fields and what ended an incident."),
+        Field("change", \.change, "The record and its fields, for the types Change and Work."),
     ]
 }
