@@ -66,6 +66,8 @@ struct PeriodPageTests {
         var report = Self.report(clusters: 2)
         report.knownSince = Self.start + .seconds(2000)
         #expect(Self.lanes(report).map { $0.contains(#"sign-unknown" x="0" y="1" width="20.0%""#) } == [true, true])
+        report.clusters[1].secondsUnknown = 8000
+        #expect(Self.lanes(report).map { $0.contains(#"sign-unknown" x="0" y="1" width="100.0%""#) } == [false, true])
         report.knownSince = Self.start + .seconds(9000)
         #expect(PeriodPage(report).html.contains("The timeline begins with the history, at 2027-01-15 10:30:00 UTC."))
     }

@@ -32,6 +32,7 @@ export function clusterPage(query, namespace, name) {
     h("h2", mark(finding.severity === "Critical" ? "Critical" : finding.severity === "Info" ? "OK" : "Attention"), h("span", headline(finding.message)[0])),
     headline(finding.message).slice(1).map((detail) => h("p", detail)),
     causes.map((cause) => h("p", h("b", "Cause: "), cause.message.split(". ")[0])),
+    finding.acceptanceLapse && h("p", h("b", "Counts again: "), finding.acceptanceLapse),
     finding.remedy && remedyList(finding.steps, (step) => button(step, offers, finding.code)),
     h("p.aside", words(finding.code), finding.since && [", since ", clock(finding.since), " UTC, ", age(finding.since)]));
   let isOpen = false; // Symptoms stay unfolded when their figures change.

@@ -7,6 +7,8 @@ struct PeriodTimeline {
     private struct Lane {
         let title: String
         let entries: [PeriodEntry]
+        /// A cluster that was never observed can have no entry that says so.
+        var isUnobserved: Bool = false
     }
 
     /// The most lanes of clusters; they fit on the first page of A4.
@@ -36,11 +38,11 @@ struct PeriodTimeline {
         let byCluster: [[String]: [PeriodEntry]] = Dictionary(grouping: report.entries) { [$0.namespace, $0.cluster] }
         let general: [PeriodEntry] = report.entries.filter(\.cluster.isEmpty)
         let all: [Lane] = report.clusters.map {
-            Lane(title: $0.subject, entries: byCluster[[$0.namespace, $0.name]] ?? [])
+            Lane(title: $0.subject, entries: byCluster[[$0.namespace, $0.name]] ?? [], isUnobserved: $0.isUnobserved)
         }
         // An empty lane says that nothing happened, which is known only if no entry was left out.
         let isWhole: Bool = all.count <= Self.laneLimit && report.omittedEntries == 0
-        let busy: [Lane] = isWhole ? all : all.filter { !$0.entries.isEmpty }
+        let busy: [Lane] = isWhole ? all : all.filter { !$0.entries.isEmpty || $0.isUnobserved }
         var lanes: [Lane] = Array(busy.prefix(Self.laneLimit))
         var notes: [String] = []
         if start > report.since { notes.append("The timeline begins with the history, at \(start.pageText) UTC.") }
@@ -97,8 +99,9 @@ struct PeriodTimeline {
             let x: String = Self.percent($0.place)
             return MarkupNode(.line, "rule", with: [.x1: x, .x2: x, .y1: "0", .y2: "100%"])
         }
-        if report.knownSince > start {
-            shapes.append(TimelineSign.unknown.draw(x: "0", width: Self.percent(place(report.knownSince)), []))
+        let known: Timestamp = lane.isUnobserved ? report.until : report.knownSince
+        if known > start {
+            shapes.append(TimelineSign.unknown.draw(x: "0", width: Self.percent(place(known)), []))
         }
         let entries: [PeriodEntry] = unwatched + lane.entries
         var counts: [String] = []
@@ -128,7 +131,7 @@ struct PeriodTimeline {
     /// Explains the signs that the report has.
     private var legend: MarkupNode {
         var used: Set<TimelineSign> = Set(report.entries.map { TimelineSign($0) })
-        if report.knownSince > start { used.insert(.unknown) }
+        if report.knownSince > start || report.clusters.contains(where: \.isUnobserved) { used.insert(.unknown) }
         var items: [MarkupNode] = TimelineSign.allCases.reversed().filter(used.contains).map {
             MarkupNode(.li, "", [$0.sample, .text($0.meaning)])
         }
@@ -138,4 +141,8 @@ struct PeriodTimeline {
         }
         return MarkupNode(.ul, "key", items + [MarkupNode(.li, text: "An empty lane means that nothing was recorded.")])
     }
+}
+
+extension PeriodCluster {
+    fileprivate var isUnobserved: Bool { secondsUnknown > 0 && secondsWithoutQuorum == nil }
 }
