@@ -38,9 +38,11 @@ struct ClusterAdvice: Structure {
     /// Returns the advice as text; the brief form only counts the subjects without any.
     func lines(_ paint: Paint, isBrief: Bool) -> [String] {
         let counts = [
-            (advice.count, "to change"), (fits.count, "fit"), (unknown.count, "with too little history or evidence"),
+            (advice.count, "to change"), (fits.count, "fit"), (unknown.count, "cannot be judged yet"),
         ]
-        .filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
+        .filter { $0.0 > 0 }.enumerated().map { place, count in
+            "\(place == 0 ? count.0.counted("setting") : "\(count.0)") \(count.1)"
+        }
         var lines = ["\(paint(.bold, "\(namespace)/\(name)")): \(counts.joined(separator: ", "))"]
         for subject in Advice.Subject.allCases {
             let label = "  " + subject.rawValue + String(repeating: " ", count: 8 - subject.rawValue.count)

@@ -108,7 +108,7 @@ extension RecordDescription {
             table.add([
                 .init(result.completionTime.map { "\(age($0)) ago" } ?? "-"),
                 .init(result.verdict.rawValue, result.verdict.style), .init(result.backup),
-                .init(result.recoveryTime?.goText ?? "-"), .init(result.message),
+                .init(result.recoveryTime?.readableText ?? "-"), .init(result.message),
             ])
         }
         return table.lines(paint)
@@ -142,7 +142,7 @@ extension RecordDescription {
             ),
         ]
         if let time = status.lastRunTime {
-            rows.append(("Last run", moment(time) + (status.lastDuration.map { ", took \($0.goText)" } ?? "")))
+            rows.append(("Last run", moment(time) + (status.lastDuration.map { ", took \($0.readableText)" } ?? "")))
         } else {
             rows.append(("Last run", "never"))
         }

@@ -15,13 +15,13 @@ extension RecordDescription {
             (
                 "Behind",
                 status.lagRevisions.map { count in
-                    count.counted("revision") + (status.lag.map { ", \($0.goText)" } ?? "")
+                    count.counted("revision") + (status.lag.map { ", \($0.readableText)" } ?? "")
                 }
             ),
             ("Rate", status.rate.map { "\($0) a second" }), ("Keys", status.keys.map { "\($0) copied" }),
             ("Refills", status.seeding > 1 ? "\(status.seeding - 1); last reason: \(status.reseedReason)" : nil),
             ("Next refill", status.nextFillTime.flatMap { $0 > now ? "at \(moment($0))" : nil }),
-            ("Frozen", status.freezeTime.map { "since \(moment($0))" }), ("Write pause", status.pause?.goText),
+            ("Frozen", status.freezeTime.map { "since \(moment($0))" }), ("Write pause", status.pause?.readableText),
             ("API server", status.apiServerFlag),
             (
                 "Late writes",
@@ -102,7 +102,7 @@ extension RecordDescription {
         let figures: [(String, String?)] = [
             ("revision", proof.revision.map { String($0) }), ("keys", proof.keys.map { String($0) }),
             ("leases", proof.leases.map { String($0) }), ("HashKV", proof.hashKV.map { String($0) }),
-            ("members", proof.members.map { String($0) }), ("duration", proof.duration?.goText),
+            ("members", proof.members.map { String($0) }), ("duration", proof.duration?.readableText),
         ]
         let text = figures.compactMap { name, value in value.map { "\(name) \($0)" } }.joined(separator: ", ")
         if !text.isEmpty { lines.append(text) }

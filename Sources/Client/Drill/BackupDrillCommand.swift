@@ -122,10 +122,10 @@ struct DrillFigures {
 
     init(_ result: DrillResult, of cluster: String) {
         let order = ["Fetching", "Restoring", "Starting", "Proving"]
-        let phases = order.compactMap { name in result.phases[name].map { "\(name.lowercased()) \($0.goText)" } }
+        let phases = order.compactMap { name in result.phases[name].map { "\(name.lowercased()) \($0.readableText)" } }
         rows = [
             ("Cluster", cluster), ("Backup", result.backup), ("Verdict", result.verdict.rawValue),
-            ("Recovery", result.recoveryTime.map { time in ([time.goText] + phases).joined(separator: ", ") }),
+            ("Recovery", result.recoveryTime.map { time in ([time.readableText] + phases).joined(separator: ", ") }),
             ("Revision", result.revision.map { String($0) }), ("Keys", result.keys.map { String($0) }),
             ("Leases", result.leases.map { String($0) }), ("HashKV", result.hashKV.map { String($0) }),
             ("Size", result.size?.rounded), ("etcd", result.version), ("Message", result.message),

@@ -144,7 +144,7 @@ struct MigrationText {
     init(_ migration: EtcdMigration) {
         let status = migration.status
         let proof = status.proof
-        let took = status.startTime.flatMap { start in status.completionTime.map { ($0 - start).goText } }
+        let took = status.startTime.flatMap { start in status.completionTime.map { ($0 - start).readableText } }
         rows =
             [
                 ("Migration", migration.metadata.name),
@@ -154,7 +154,7 @@ struct MigrationText {
                 ("Behind", status.phase.isOver ? nil : status.lagRevisions.map { $0.counted("revision") }),
                 ("Proof", proof.map { "\($0.verdict.rawValue): \($0.message)" }),
                 ("HashKV", proof?.hashKV.map { String($0) }), ("Keys", proof?.keys.map { String($0) }),
-                ("Leases", proof?.leases.map { String($0) }), ("Pause", status.pause?.goText),
+                ("Leases", proof?.leases.map { String($0) }), ("Pause", status.pause?.readableText),
                 ("Removed", status.removedKeys.map { "\($0.counted("key")) from the source" }),
                 ("API server", status.apiServerFlag),
                 ("Gateways", status.gateways.flatMap { $0.isSwitched ? $0.summary : nil }),

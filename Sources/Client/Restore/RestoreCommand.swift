@@ -202,7 +202,7 @@ struct RestoreCommand: Command {
             ("Revision", restore.revision.map { String($0) }), ("Keys", restore.keys.map { String($0) }),
             ("Leases", restore.leases.map { String($0) }), ("HashKV", restore.hashKV.map { String($0) }),
             ("Size", restore.size?.rounded),
-            ("Took", took.map { $0 < .seconds(1) ? "less than 1s" : $0.goText }),
+            ("Took", took.map { $0 < .seconds(1) ? "less than 1s" : $0.readableText }),
             ("Endpoints", cluster.status.members.map(\.endpoint).joined(separator: ",")),
         ]
         return paint.figures(rows, width: 12)

@@ -75,7 +75,7 @@ extension Notification {
 
     /// The text of an alert; an Alertmanager would send the end without one, because it replaces the former text.
     private static func summary(of item: Item) -> String {
-        item.finding?.message ?? item.alert.id.title + (item.isEnded ? " has ended\(item.endNote)" : " is still open")
+        item.finding?.message ?? item.alert.subject + (item.isEnded ? " has ended\(item.endNote)" : " is still open")
     }
 
     private static func labels(of item: Item) -> [(String, String)] {

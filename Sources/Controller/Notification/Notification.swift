@@ -64,12 +64,9 @@ struct Notification: Sendable, Equatable {
         var places: [String] = []
         for place in shown.map(\.alert.id.place) where !places.contains(place) { places.append(place) }
         guard places.count > 1 else {
-            let text = shown.first.map { $0.finding?.message ?? $0.alert.id.title + $0.endNote } ?? ""
-            // The texts of libraries stand in brackets at the end.
-            let main = text.firstRange(of: " (").map { text[..<$0.lowerBound] } ?? text[...]
-            let line = main.split(whereSeparator: \.isNewline).joined(separator: " ")
-            let end = (line.count > 120 ? "..." : "") + (shown.count > 1 ? ", and \(shown.count - 1) more" : "")
-            return "[\(label)] \(places.first ?? ""): \(line.prefix(120))\(end)"
+            let line: String = shown.first.map { $0.finding?.headline ?? $0.alert.subject + $0.endNote } ?? ""
+            let end: String = shown.count > 1 ? ", and \(shown.count - 1) more" : ""
+            return "[\(label)] \(places.first ?? ""): \(line)\(end)"
         }
         let rest = places.count > 5 ? " and \(places.count - 5) more" : ""
         return "[\(label)] \(places.count) clusters: \(places.prefix(5).joined(separator: ", "))\(rest)"
@@ -101,7 +98,7 @@ struct Notification: Sendable, Equatable {
         let start = alert.since.map { "since \($0)" } ?? ""
         guard !item.isEnded else {
             let period = "from \(alert.since?.description ?? "?") to \(alert.endTime?.description ?? "?")"
-            return ["\(item.outcome): \(place): \(alert.id.title), \(period)\(item.endNote)", ""]
+            return ["\(item.outcome): \(place): \(alert.subject), \(period)\(item.endNote)", ""]
         }
         let finding = item.finding ?? Finding()
         return ["\(alert.severity.rawValue): \(place): \(finding.message)", "  \(alert.code.rawValue), \(start)"]

@@ -30,7 +30,7 @@ struct PagerDutyEvents: Sendable {
         if !finding.remedy.isEmpty { details["remedy"] = .string(finding.remedy) }
         if !finding.members.isEmpty { details["members"] = .array(finding.members.map(Value.string)) }
         details["notifier"] = .string(message.notifier)
-        let summary = "\(alert.id.place): \(item.finding?.message ?? alert.id.title)"
+        let summary = "\(alert.id.place): \(item.finding?.message ?? alert.subject)"
         var payload: Value = [
             "summary": .string(summary.clipped(toBytes: 1024)), "source": .string(alert.id.place),
             "severity": .string(alert.severity.rawValue.lowercased()),

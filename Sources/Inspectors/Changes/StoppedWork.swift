@@ -23,7 +23,7 @@ package enum StoppedWork {
     private static let harmless: Set<String> = [
         "UpToDate", "Creating", "Restoring", "Preparing", "Applying", "Upgrading", "Moving", "RestartPending",
         "Following", "Frozen", "Paused", "Hibernated", "Deleting", "MachineShared", ClusterDisruption.waitReason,
-        "DatabaseFull", "NoQuorum", "MembersMissing", "HostSilent", EtcdRollout.waitReason,
+        FullDatabase.reason, "NoQuorum", "MembersMissing", "HostSilent", EtcdRollout.waitReason,
     ]
     /// The reasons with which a change is under way, but needs something from outside.
     private static let demands: Set<String> = ["WaitingForClients", "CertificatesMissing"]

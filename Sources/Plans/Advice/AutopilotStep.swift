@@ -95,7 +95,7 @@ struct AutopilotStep {
             if case .unknown = advisor.opinion(on: $0) { true } else { false }
         }
         guard !subjects.isEmpty else { return "" }
-        return "too little history or evidence for advice on \(subjects.map(\.rawValue).joined(separator: ", "))"
+        return "not enough measurements yet for advice on \(subjects.map(\.rawValue).joined(separator: ", "))"
     }
 
     // MARK: Changes

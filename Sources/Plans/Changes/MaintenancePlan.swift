@@ -56,7 +56,7 @@ struct MaintenancePlan {
         for member in members {
             guard let time = member.linearizableRead.answer, time > thresholds.slowProbe else { continue }
             return ChangeRefusal(
-                reason: "MemberSlow", description: "\(member.name) needed \(time.goText) for a read")
+                reason: "MemberSlow", description: "\(member.name) needed \(time.readableText) for a read")
         }
         let samples = members.compactMap { $0.status.answer?.answer }
         let indexes = samples.map { Int64(clamping: $0.raftAppliedIndex) }

@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// What is done about databases that are full.
@@ -111,19 +112,18 @@ struct SpacePlan {
         let used = samples.map(\.sample.dbSizeInUse).max() ?? 0
         guard situation.quota != nil else {
             return .stop(
-                reason: "DatabaseFull",
+                reason: FullDatabase.reason,
                 "the cluster rejects writes: its newest data needs \(ByteCount(used).rounded), and its quota is "
                     + "unknown without spec.metricsURLs; delete keys, or raise --quota-backend-bytes and disarm the alarm"
             )
         }
-        var wanted = ByteCount.mebibytes(64)
-        while wanted.bytes < min(max(used, quota), MemberNumbers.largestAmount) / 2 * 3 { wanted.bytes *= 2 }
+        let wanted: ByteCount = FullDatabase.quota(above: max(used, quota))
         let setting =
             situation.spec.provider == .local
             ? "set spec.storage.quota to \(wanted)"
             : "start the members with --quota-backend-bytes=\(shell: wanted.bytes)"
         return .stop(
-            reason: "DatabaseFull",
+            reason: FullDatabase.reason,
             "the cluster rejects writes: its newest data needs \(ByteCount(used).rounded) of a quota of "
                 + "\(ByteCount(quota).rounded); \(setting), or delete keys")
     }

@@ -277,7 +277,7 @@ package struct DrillStep {
         cluster.status.drill = status
         switch verdict {
         case .passed:
-            let took = result.recoveryTime.map { ", in \($0.goText)" } ?? ""
+            let took = result.recoveryTime.map { ", in \($0.readableText)" } ?? ""
             step.normal("DrillPassed", message + took)
         case .failed:
             step.record.status.lastErrors.record(RecordedError(code: "DrillFailed", description: message, at: now))

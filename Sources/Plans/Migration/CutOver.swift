@@ -344,7 +344,7 @@ package struct CutOver {
         guard waited < limit else {
             throw MigrationFailure(
                 "DestinationBehind",
-                "the destination stayed \(lag.wholeMilliseconds.goText) behind the source for \(limit.goText); the "
+                "the destination stayed \(lag.readableText) behind the source for \(limit.goText); the "
                     + "source was not frozen", .again)
         }
         return .milliseconds(2)

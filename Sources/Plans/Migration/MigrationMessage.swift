@@ -15,7 +15,7 @@ enum MigrationMessage {
         let first: Int64 = status.proof?.destinationRevision ?? status.frozenRevision ?? 0
         let proven: String = status.proof?.verdict == .equal ? "equal to the source" : "with accepted differences"
         let verb: String = status.gateways?.isSwitched == true ? "held" : "stopped"
-        let pause: String = status.pause.map { "; writes were \(verb) for \($0.goText)" } ?? ""
+        let pause: String = status.pause.map { "; writes were \(verb) for \($0.readableText)" } ?? ""
         return "\(migration.spec.destinationRef.name) serves from revision \(first) on, \(proven)\(pause)"
             + source(of: migration)
     }

@@ -350,7 +350,7 @@ package enum MigrationPlan {
         return .revertCutOver(
             MigrationFailure(
                 "CutOverTooLong",
-                "the cut-over did not finish in \((now - time).goText); the limit spec.cutover.maxPause is "
+                "the cut-over did not finish in \((now - time).readableText); the limit spec.cutover.maxPause is "
                     + limit.goText, .again))
     }
 

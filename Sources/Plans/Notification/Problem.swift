@@ -50,7 +50,20 @@ extension Problem.ID {
     package var title: String { object.isEmpty ? code.rawValue : "\(code.rawValue) \(object)" }
 }
 
+extension Finding {
+    /// The message as one short line.
+    package var headline: String {
+        // The texts of libraries stand in brackets at the end.
+        let main: Substring = message.firstRange(of: " (").map { message[..<$0.lowerBound] } ?? message[...]
+        let line: String = main.split(whereSeparator: \.isNewline).joined(separator: " ")
+        return line.count > 120 ? "\(line.prefix(120))..." : line
+    }
+}
+
 extension NotifierAlert {
+    /// The code, and what was wrong if that is stored.
+    package var subject: String { summary.isEmpty ? id.title : "\(id.title) (\(summary))" }
+
     package var id: Problem.ID { Problem.ID(namespace: namespace, cluster: cluster, code: code, object: object) }
 
     /// Creates an entry for a new problem.
@@ -59,7 +72,7 @@ extension NotifierAlert {
         (namespace, cluster) = (problem.id.namespace, problem.id.cluster)
         (code, object) = (problem.id.code, problem.id.object)
         (inspection, check) = (problem.inspection, problem.finding.check)
-        severity = problem.finding.severity
+        (summary, severity) = (problem.finding.headline, problem.finding.severity)
         since = min(problem.finding.since ?? now, now).wholeSeconds
         seenTime = now.wholeSeconds
     }

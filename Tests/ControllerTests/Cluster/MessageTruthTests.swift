@@ -75,8 +75,8 @@ struct MessageTruthTests {
         var disabled = Self.checkup()
         disabled.spec.checks["quota"] = CheckSettings()
         disabled.spec.checks["quota"]?.enabled = false
-        let closed = "[Closed] orders: QuorumLost; no repair was seen: the"
-        #expect(subject([Self.cluster()], [Self.checkup()]) == "[Resolved] orders: QuorumLost")
+        let closed = "[Closed] orders: QuorumLost (it is broken); no repair was seen: the"
+        #expect(subject([Self.cluster()], [Self.checkup()]) == "[Resolved] orders: QuorumLost (it is broken)")
         #expect(subject([], []) == "\(closed) cluster was deleted")
         #expect(subject([Self.cluster(.hibernated)], []) == "\(closed) cluster was hibernated")
         #expect(subject([Self.cluster(.retired)], []) == "\(closed) cluster was retired")

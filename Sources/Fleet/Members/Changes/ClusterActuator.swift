@@ -149,7 +149,7 @@ package struct ClusterActuator: Job {
         let time = clock.instant - start
         _ = try await client.memberList(linearizable: true)
         return ChangeResult(
-            message: "defragmented \(action.member) in \(Duration.milliseconds(Int64(time.seconds * 1000)).goText): "
+            message: "defragmented \(action.member) in \(time.readableText): "
                 + "\(ByteCount(before.databaseSize).rounded) before, \(ByteCount(after.databaseSize).rounded) now")
     }
 

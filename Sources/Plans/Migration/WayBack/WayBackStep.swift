@@ -101,7 +101,7 @@ enum WayBackStep {
         var message = back.message
         if let revision = back.frozenRevision {
             message = "\(source) serves again from revision \(revision) on, with all writes to \(destination)"
-            message += back.pause.map { "; writes were stopped for \($0.goText)" } ?? ""
+            message += back.pause.map { "; writes were stopped for \($0.readableText)" } ?? ""
         }
         draft.status.gateways = back.gateways
         if let failed = back.conditions[.revisionRaised] { draft.set(failed) }
