@@ -12,6 +12,16 @@ package enum FullDatabase {
         return wanted
     }
 
+    /// The finding with the remedy that works, if it is about such a database.
+    static func curing(_ finding: Finding, of cluster: EtcdCluster) -> Finding {
+        guard [.alarmNoSpace, .quotaNearlyUsed].contains(finding.code), let remedy = remedy(for: cluster) else {
+            return finding
+        }
+        var cured: Finding = finding
+        cured.remedySteps = remedy
+        return cured
+    }
+
     /// The remedy; nil unless the controller has removed all old revisions in vain.
     static func remedy(for cluster: EtcdCluster) -> Remedy? {
         guard cluster.status.conditions[.progressing]?.reason == reason, !cluster.spec.paused else { return nil }

@@ -234,7 +234,7 @@ struct NotificationTests {
         #expect(Self.message(["a", "b"]).subject == "[Critical] 2 clusters: a, b")
         #expect(
             Self.message((1...9).map { "c\($0)" }).subject == "[Critical] 9 clusters: c1, c2, c3, c4, c5 and 4 more")
-        #expect(Self.message(["orders"], ended: true).subject == "[Resolved] orders: QuorumLost")
+        #expect(Self.message(["orders"], ended: true).subject == "[Resolved] orders: QuorumLost (it is broken)")
     }
 
     @Test("The form of Alertmanager")
@@ -249,7 +249,7 @@ struct NotificationTests {
         #expect(webhook["status"] == "resolved" && webhook["version"] == "4")
         let ended = webhook["alerts"]?.array?.first
         #expect(ended?["endsAt"]?.string == (Self.now + .seconds(60)).description)
-        #expect(ended?[path: "annotations", "summary"] == "QuorumLost has ended")
+        #expect(ended?[path: "annotations", "summary"] == "QuorumLost (it is broken) has ended")
         #expect(Self.message([]).webhook["alerts"] == [])
     }
 
@@ -257,8 +257,8 @@ struct NotificationTests {
     func machine() {
         var message = Self.message([""], ended: true)
         (message.items[0].alert.code, message.items[0].alert.object) = (.hostSilent, "b")
-        #expect(message.subject == "[Resolved] the controller: HostSilent b")
-        #expect(message.text.hasPrefix("Resolved: the controller: HostSilent b, from "))
+        #expect(message.subject == "[Resolved] the controller: HostSilent b (it is broken)")
+        #expect(message.text.hasPrefix("Resolved: the controller: HostSilent b (it is broken), from "))
         #expect(
             message.alerts.array?.first?["labels"] == ["alertname": "HostSilent", "host": "b", "severity": "critical"])
     }
