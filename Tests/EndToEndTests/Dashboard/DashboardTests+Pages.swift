@@ -35,6 +35,7 @@ extension DashboardTests {
                 namespace: "default", name: `c${String(i).padStart(3, "0")}`, state: "OK", phase: "Running",
                 provider: "Local", version: "3.5.0", votingMembers: 3, readyMembers: 3, observedTime: time,
                 backup: { scheduled: true, logged: true, loggedFrom: "2020-01-01T00:00:00Z", recoverableTo: time },
+                loss: { extent: "Recent", keptUntil: time, source: "ChangeLog" },
                 ...more,
             }));
             const report = { time, summary: { clusters: total, members: 9, serving }, clusters };
@@ -156,21 +157,21 @@ extension DashboardTests {
                 "2026-12-18T14:49:29", "2026-12-18T14:49:00", "2026-12-18T14:49:29", "2026-12-18T14:49:29",
                 "2026-12-18T00:00:00", "2026-12-18T14:49:29", .null, .null, .null,
             ])
-        let risks = try await use(
+        let losses = try await use(
             "recovery.js",
             """
-            const backup = { recoverableTo: "2026-12-18T14:00:00Z", scheduled: true, logged: true };
+            const keptUntil = "2026-12-18T14:00:00Z";
             return [
-                { backup }, {}, { backup: { ...backup, scheduled: false } }, { backup: { ...backup, overdue: true } },
-                { backup, findings: [{ code: "LogBehind" }] },
-                { state: "Hibernated", phase: "Hibernated", backup: { ...backup, scheduled: false } },
-            ].map((cluster) => page.isAtRisk(cluster));
+                undefined, { extent: "Everything" }, { extent: "NotServing" },
+                { extent: "Recent", keptUntil, stoppedTime: keptUntil, revisions: 47 },
+            ].map((loss) => page.lossOf({ loss }).textContent);
             """, browser)
-        #expect(risks == [false, true, true, true, true, false])
+        #expect(losses == ["unknown", "everything", "standby", "≥ 47 revisions"])
         let ranks = try await use(
             "recovery.js",
             """
-            const rank = (recoverableTo, logged) => page.lossRank({ backup: { recoverableTo, logged } });
+            const rank = (keptUntil, logged) =>
+                page.lossRank({ loss: { extent: "Recent", keptUntil, source: logged ? "ChangeLog" : "Backup" } });
             const [early, late] = ["2026-12-18T14:00:00Z", "2026-12-18T15:00:00Z"];
             return [rank(early, true) === rank(late, true), rank(early) < rank(late), rank(late) < rank(early, true)];
             """, browser)
