@@ -281,6 +281,7 @@ struct Remedies {
             return "A standby is compacted together with its source. Compact the source, or run \(edit) and raise "
                 + "spec.storage.quota."
         }
+        if let cure = FullDatabase.remedy(for: cluster) { return cure }
         let steps = [compact, defragment] + (clearingAlarms ? [disarm] : [])
         let more: Remedy =
             cluster.spec.provider == .local

@@ -286,12 +286,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, code: RecordsFull}
             exp_annotations:
-              summary: The controller has the critical finding RecordsFull.
+              summary: "The controller: The etcd with the records has reached its quota, and stores nothing. (RecordsFull)"
               remedy: Run `lodestone report`, which shows the details and the remedy.
               runbook_url: "docs/troubleshooting.md#recordsfull"
           - exp_labels: {severity: critical, namespace: a, cluster: b, code: ChangeFailing}
             exp_annotations:
-              summary: a/b has the critical finding ChangeFailing.
+              summary: "a/b: A change of the members fails again and again. (ChangeFailing)"
               remedy: Run `lodestone report -n a`, which shows the details and the remedy.
               runbook_url: "docs/troubleshooting.md#changefailing"
 

@@ -13,7 +13,8 @@ struct BackupFigures {
             ("Leases", status.leases.map { String($0) }), ("Size", status.size?.rounded),
             ("Stored", status.storedSize?.rounded), ("Key ID", status.keyID),
             ("SHA-256", status.sha256), ("HashKV", status.hashKV.map { String($0) }), ("Member", status.member),
-            ("etcd", status.etcdVersion), ("Took", duration.map { $0 < .seconds(1) ? "less than 1s" : $0.readableText }),
+            ("etcd", status.etcdVersion),
+            ("Took", duration.map { $0 < .seconds(1) ? "less than 1s" : $0.readableText }),
             ("Location", status.location), ("Kept until", backup.metadata.annotations[EtcdBackup.keptUntilAnnotation]),
             ("Locked", status.lockedUntil.map { "until \($0)" }),
         ]

@@ -10,7 +10,8 @@ struct FleetTable {
     /// Whether one line is enough for a cluster.
     static func fits(_ cluster: ClusterReport) -> Bool {
         cluster.state == .ok
-            || [.hibernated, .retired].contains(cluster.state) && cluster.findings.allSatisfy { $0.severity == .info }
+            || [.hibernated, .retired].contains(cluster.state)
+                && cluster.findings.allSatisfy { $0.severity == .info || $0.isAccepted }
     }
 
     var lines: [String] {
@@ -40,7 +41,8 @@ struct FleetTable {
         if !cluster.backup.standbyOf.isEmpty { notes.append("standby of \(cluster.backup.standbyOf)") }
         if !cluster.successor.isEmpty { notes.append("its successor is \(cluster.successor)") }
         for reported in cluster.findings {
-            let note: String = reported.finding.code.rawValue
+            let acceptance: String? = reported.accepted.map { " (accepted until \($0.until): \($0.reason))" }
+            let note: String = reported.finding.code.rawValue + (acceptance ?? "")
             if !notes.contains(note) { notes.append(note) }
         }
         return notes.joined(separator: ", ")

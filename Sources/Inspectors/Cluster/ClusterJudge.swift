@@ -49,7 +49,8 @@ package struct ClusterJudge {
     package func findings(of inspection: EtcdInspection) -> [Finding] {
         let type: InspectionType = inspection.spec.type
         // The health inspection says which members served before the controller stopped them.
-        let found: [Finding] = type == .health && cluster.hasFailedToStop ? [] : inspection.status.findings
+        let stored: [Finding] = type == .health && cluster.hasFailedToStop ? [] : inspection.status.findings
+        let found: [Finding] = stored.map { FullDatabase.curing($0, of: cluster) }
         guard inspection.isStale(at: now), !inspection.spec.suspend, let time = inspection.status.lastRunTime else {
             return found
         }

@@ -54,9 +54,15 @@ package struct NotifierPlan: Sendable {
         for problem in new {
             // Known entries are never dropped: their end would not be sent, or they would be sent twice.
             let limit = problem.finding.severity == .critical ? Self.capacity + Self.reserve : Self.capacity
-            if alerts.count < limit { alerts.append(NotifierAlert(problem, at: now)) }
+            guard alerts.count < limit else { continue }
+            var alert: NotifierAlert = NotifierAlert(problem, at: now)
+            if alerts.count >= Self.mostSummaries { alert.summary = "" }
+            alerts.append(alert)
         }
     }
+
+    /// The number of entries with a text; more would make the record too large for a store in etcd.
+    private static let mostSummaries: Int = 500
 
     /// The additional places for critical problems.
     private static let reserve = 1000

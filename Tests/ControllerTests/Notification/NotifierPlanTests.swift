@@ -74,7 +74,9 @@ struct NotifierPlanTests {
         #expect(desk.round(700, [], accepts: false) == "refused")
         #expect(desk.status.alerts.count == 1)
         #expect(desk.round(800, []) == "-orders QuorumLost")
-        #expect(desk.message?.subject == "[Missed] orders: QuorumLost (it is broken); it ended before a message could be delivered")
+        #expect(
+            desk.message?.subject
+                == "[Missed] orders: QuorumLost (it is broken); it ended before a message could be delivered")
         #expect(desk.status.alerts.isEmpty)
     }
 

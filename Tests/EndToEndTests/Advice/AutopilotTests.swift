@@ -23,7 +23,8 @@ struct AutopilotTests {
             #expect(try await fixture.apply(Self.manifest(quota: "8Mi", mode: "Advise")).status == 0)
             let cluster = try await fixture.waitForCluster("orders")
             let young = try await fixture.succeed("advise", "orders")
-            #expect(young.contains(#/6( settings)? cannot be judged yet/#) && young.contains("of the 96 hours"), "\(young)")
+            #expect(
+                young.contains(#/6( settings)? cannot be judged yet/#) && young.contains("of the 96 hours"), "\(young)")
             let engine = HTTPEngine(name: "filling")
             defer { engine.shutdown() }
             let url = try Endpoint(url: cluster.status.members[0].endpoint)
