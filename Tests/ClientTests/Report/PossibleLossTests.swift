@@ -19,7 +19,9 @@ struct PossibleLossTests {
             case "stale": cluster.status.observedTime = F.ago(120)
             case "unshared": cluster.status.backup?.notSharedWith = ["b"]
             case "suspended": cluster.spec.backup?.suspend = true
-            case "paused": (cluster.spec.paused, cluster.status.backup?.nextTime) = (true, F.ago(2400))
+            case "paused":
+                cluster.spec.paused = true
+                cluster.status.backup?.nextTime = F.ago(2400)
             case "old":
                 cluster.status.backup?.recoverableTo = F.ago(6001)
                 cluster.status.backup?.lastSuccessTime = F.ago(6000)
