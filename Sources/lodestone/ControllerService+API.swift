@@ -142,6 +142,7 @@ extension ControllerService {
         admission.condition = { new, old, kind in rules.condition(new, replacing: old, of: kind) }
         admission.warnings = { new, kind in await rules.warnings(new, of: kind) }
         admission.effects = { new, old, kind in await rules.effects(new, replacing: old, of: kind) }
+        admission.effectsOnClusters = { new, old, kind in await rules.effectsOnClusters(new, replacing: old, of: kind) }
         admission.consequences = { new, old, kind, isTrial in
             await rules.consequences(new, replacing: old, of: kind, isTrial: isTrial)
         }

@@ -49,6 +49,11 @@ public struct ClusterReconciler: Reconciler {
         cluster.status.isRoutine(since: base.status)
     }
 
+    /// The work that a pass has finished, for the history.
+    public func finishedWork(_ cluster: EtcdCluster, since base: EtcdCluster, at now: Timestamp) -> [JournalWrite] {
+        FinishedWork.entries(of: cluster, since: base, at: now)
+    }
+
     /// A shorter time for a change log whose progress other controllers report.
     public func routineAge(of cluster: EtcdCluster) -> Duration? { cluster.status.backup?.log == nil ? nil : logAge }
 }

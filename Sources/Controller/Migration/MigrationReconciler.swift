@@ -19,6 +19,12 @@ public struct MigrationReconciler: Reconciler {
         return try await run(&migration, in: &now, events: executor.events) ?? .settled
     }
 
+    /// The work that a pass has finished, for the history.
+    public func finishedWork(_ migration: EtcdMigration, since base: EtcdMigration, at now: Timestamp) -> [JournalWrite]
+    {
+        FinishedWork.entries(of: migration, since: base, at: now)
+    }
+
     /// Whether a pass changed only figures.
     public func isRoutine(_ object: EtcdMigration, since base: EtcdMigration) -> Bool {
         // A person may be watching the progress, so every figure is written.

@@ -20,6 +20,10 @@ struct WaveReconciler: StageReconciler {
         return facts
     }
 
+    func finishedWork(_ rollout: EtcdRollout, since base: EtcdRollout, at now: Timestamp) -> [JournalWrite] {
+        FinishedWork.entries(of: rollout, since: base, at: now)
+    }
+
     func isRoutine(_ rollout: EtcdRollout, since base: EtcdRollout) -> Bool {
         WaveSummary.isRoutine(rollout.status, since: base.status)
     }

@@ -29,6 +29,12 @@ extension RecordAdmission {
         await EffectReader(store: store).effects(new, replacing: old, of: kind)
     }
 
+    /// What a write does to each cluster that the record concerns without naming it, by the cluster's name.
+    public func effectsOnClusters(_ new: Value?, replacing old: Value?, of kind: Kind) async -> [String: [RecordEffect]]
+    {
+        await EffectReader(store: store).effectsOnClusters(new, replacing: old, of: kind)
+    }
+
     /// The risks of a change for what runs, as warnings; for a dry run, also the order of its steps.
     public func consequences(
         _ new: Value, replacing old: Value, of kind: Kind, isTrial: Bool

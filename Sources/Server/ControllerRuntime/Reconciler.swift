@@ -32,6 +32,9 @@ public protocol Reconciler<Object>: Sendable {
 
     /// How long such a status may stay unwritten; nil for the time in the options of the loop.
     func routineAge(of object: Object) -> Duration?
+
+    /// What a pass has finished, for the history; the loop asks only if it writes the record, and stores both together.
+    func finishedWork(_ object: Object, since base: Object, at now: Timestamp) -> [JournalWrite]
 }
 
 extension Reconciler {
@@ -39,6 +42,8 @@ extension Reconciler {
     public func isRoutine(_ object: Object, since base: Object) -> Bool { false }
 
     public func routineAge(of object: Object) -> Duration? { nil }
+
+    public func finishedWork(_ object: Object, since base: Object, at now: Timestamp) -> [JournalWrite] { [] }
 }
 
 /// The failure of a pass that exceeded its time limit.

@@ -9,7 +9,8 @@ final class AccessControl: Sendable {
     let limits: RequestLimits
     let sessions = BrowserSessions()
     let cookie: SessionCookie
-    private let store: RecordStore
+    let store: RecordStore
+    private let admission: Admission
     private let admins: BearerTokens
     private let authenticator: Authenticator
     private let certificates: CertificateUsers
@@ -19,6 +20,7 @@ final class AccessControl: Sendable {
 
     init(_ options: APIServer.Options, store: RecordStore) {
         self.store = store
+        admission = options.admission
         admins = options.tokens
         limits = RequestLimits(options.limits)
         now = options.now
@@ -108,7 +110,9 @@ final class AccessControl: Sendable {
 
     /// Returns the store with the access rights of a user.
     func gate(for requester: Requester, on other: RecordStore? = nil) -> RecordGate {
-        RecordGate(store: other ?? store, index: index, isMasked: masking(for: requester))
+        RecordGate(
+            store: other ?? store, index: index, witness: ChangeWitness(requester: requester, admission: admission),
+            isMasked: masking(for: requester))
     }
 
     /// Returns the rules for writes of roles, bindings and tokens by a user.

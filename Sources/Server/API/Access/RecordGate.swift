@@ -3,11 +3,12 @@ import Store
 
 /// The store with the access rights of one user: hidden values of Secrets are masked, and built-in roles are protected.
 ///
-/// All reads and writes of records by the API go through this type.
+/// All reads and writes of records by the API go through this type, so it also gives the writes to the history.
 struct RecordGate: Sendable {
     let store: RecordStore
     /// The index of roles, bindings and tokens, updated with every write of such a record.
     let index: AccessIndex
+    let witness: ChangeWitness
     /// Whether a record's values are hidden from the user.
     let isMasked: @Sendable (RecordID) -> Bool
 
@@ -59,7 +60,10 @@ struct RecordGate: Sendable {
         _ document: Value, kind: Kind, isTrial: Bool, provided condition: WriteCondition?
     ) async throws(StoreError) -> Record {
         let document = try unmasked(document, kind, stored: nil)
-        let record = try await store.create(document, kind: kind, isTrial: isTrial, provided: condition)
+        let record = try await noting(document, as: Self.id(of: document, kind), isTrial) {
+            () async throws(StoreError) in
+            try await store.create(document, kind: kind, isTrial: isTrial, provided: condition)
+        }
         await index.take(record.id, from: store)
         return shown(isTrial ? record.withVersion(nil) : record)
     }
@@ -69,7 +73,9 @@ struct RecordGate: Sendable {
     ) async throws(StoreError) -> Record {
         let id = Self.id(of: document, kind)
         guard isMasked(id) else {
-            let record = try await store.update(document, kind: kind, isTrial: isTrial, provided: condition)
+            let record = try await noting(document, as: id, isTrial) { () async throws(StoreError) in
+                try await store.update(document, kind: kind, isTrial: isTrial, provided: condition)
+            }
             await index.take(id, from: store)
             return isTrial ? record.withVersion(of: document) : record
         }
@@ -80,7 +86,9 @@ struct RecordGate: Sendable {
             given = given.merging(
                 patch: ["metadata": ["resourceVersion": stored[path: "metadata", "resourceVersion"] ?? nil]])
         }
-        let record = try await store.update(given, kind: kind, isTrial: isTrial, provided: condition)
+        let record = try await noting(given, as: id, isTrial) { () async throws(StoreError) in
+            try await store.update(given, kind: kind, isTrial: isTrial, provided: condition)
+        }
         return shown(isTrial ? record.withVersion(of: given) : record)
     }
 
@@ -91,7 +99,9 @@ struct RecordGate: Sendable {
 
     func delete(_ id: RecordID, _ options: DeleteOptions) async throws(StoreError) -> Deletion {
         if let problem = AccessGuard.problem(removing: id) { throw .invalid(id, reason: problem) }
-        let outcome = try await store.delete(id, options)
+        let outcome = try await noting(.none, as: id, options.isDryRun) { () async throws(StoreError) in
+            try await store.delete(id, options)
+        }
         await index.take(id, from: store)
         switch outcome {
         case .pending(let record): return .pending(shown(record))
@@ -99,14 +109,45 @@ struct RecordGate: Sendable {
         }
     }
 
-    /// Makes a set of writes, whose documents and results have all values.
-    func commit(_ writes: [ProposedWrite], isTrial: Bool) async throws(APIStatus) -> SetOutcome {
+    /// Makes a set of writes, whose documents and results have all values; `effects` are in their order.
+    func commit(_ writes: [ProposedWrite], effects: [[RecordEffect]], isTrial: Bool) async throws(APIStatus)
+        -> SetOutcome
+    {
         guard !writes.isEmpty else { return .committed([]) }
+        let contexts: [RecordID: UserChange.Context] = isTrial ? [:] : await contexts(of: writes, effects)
         let outcome = try await answering { () async throws(StoreError) in
-            try await store.commit(writes, isTrial: isTrial)
+            try await witness.noting(contexts) { () async throws(StoreError) in
+                try await store.commit(writes, isTrial: isTrial)
+            }
         }
         for write in writes where !isTrial { await index.take(write.id, from: store) }
         return outcome
+    }
+
+    /// Makes the write of one record, and adds it to the history; `new` is nil for a deletion.
+    private func noting<Output>(
+        _ new: Value?, as id: RecordID, _ isTrial: Bool, _ write: () async throws(StoreError) -> Output
+    ) async throws(StoreError) -> Output {
+        guard !isTrial, id.kind != Event.kind else { return try await write() }
+        let old: Value? = try? await store.get(id).document
+        return try await witness.noting([id: await witness.context(new, replacing: old, of: id.kind)], write)
+    }
+
+    /// What the writes of a set do; a Secret also concerns the clusters that the set creates.
+    private func contexts(of writes: [ProposedWrite], _ effects: [[RecordEffect]]) async -> [RecordID: UserChange
+        .Context]
+    {
+        var stored: [RecordID: Value] = [:]
+        for write in writes { stored[write.id] = try? await store.get(write.id).document }
+        return await ProposedSet(writes).inForce { () async -> [RecordID: UserChange.Context] in
+            var contexts: [RecordID: UserChange.Context] = [:]
+            for (write, known) in zip(writes, effects) {
+                let new: Value? = try? await store.get(write.id).document
+                contexts[write.id] = await witness.context(
+                    new, replacing: stored[write.id], of: write.id.kind, effects: known)
+            }
+            return contexts
+        }
     }
 
     func shown(_ record: Record) -> Record {

@@ -62,7 +62,8 @@ struct ApplyEndpoint: Sendable {
             + set.removals.map { entry(.delete, $0.record.id, http) }
         // The store finds further mistakes, such as a missing namespace or a full quota.
         let isTrial: Bool = merge.request.isDryRun || !mistakes.isEmpty
-        switch try await records.store.commit(writes, isTrial: isTrial) {
+        let effects: [[RecordEffect]] = written.map(\.draft.effects) + set.removals.map(\.effects)
+        switch try await records.store.commit(writes, effects: effects, isTrial: isTrial) {
         case .committed(let stored):
             guard mistakes.isEmpty else { break }
             if !isTrial { await audit?.add(entries) }

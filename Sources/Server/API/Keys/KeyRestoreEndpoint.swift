@@ -2,6 +2,7 @@ import Etcd
 import KeyRestore
 import Kubernetes
 import Model
+import Store
 import Transport
 
 /// Serves `POST .../etcdclusters/NAME/restore`, which plans and restores keys, and `.../manifests`.
@@ -49,9 +50,28 @@ struct KeyRestoreEndpoint: Sendable {
             try access.require(writing, of: requester)
         }
         do throws(KeyReadingError) {
-            return KeyEndpoint.response(json: try await restores.answer(order).json(listing: "entries", \.entries))
+            var report: KeyRestoreReport = try await restores.answer(order)
+            if report.isApplied { await note(&report, of: order, since: entry.time) }
+            return KeyEndpoint.response(json: report.json(listing: "entries", \.entries))
         } catch {
             throw KeyEndpoint.refusal(error, of: cluster)
+        }
+    }
+
+    /// Adds a restore to the history, without the names of keys, which need a right of their own.
+    private func note(_ report: inout KeyRestoreReport, of order: KeyRestores.Order, since start: Timestamp) async {
+        guard report.entries.contains(where: { [.written, .unknown].contains($0.outcome) }) else { return }
+        let origin: String = order.request.file == nil ? "from revision \(report.revision)" : "from a file"
+        let deed: String = report.undoes.isEmpty ? "restored keys \(origin)" : "undid the restore \(report.undoes)"
+        var change: RecordedChange = RecordedChange(
+            .performed, kind: EtcdCluster.kind.name, name: order.cluster, by: order.user, at: start,
+            effects: ["\(deed): \(report.outcome)"])
+        change.isDangerous = true
+        let subject: JournalSubject = JournalSubject(namespace: order.namespace, name: order.cluster)
+        do throws(StoreError) {
+            try await access.store.record([JournalWrite(subject, .change(change))])
+        } catch {
+            report.notes.append("the history lacks this restore, because it could not be stored: \(error)")
         }
     }
 

@@ -18,6 +18,9 @@ public struct Admission: Sendable {
     /// Returns what a write does; `new` is nil for a deletion, and `old` for a creation.
     public var effects: @Sendable (_ new: Value?, _ old: Value?, _ kind: Kind) async -> [RecordEffect] = { _, _, _ in []
     }
+    /// Returns what a write does to each cluster that the record concerns without naming it, by the cluster's name.
+    public var effectsOnClusters:
+        @Sendable (_ new: Value?, _ old: Value?, _ kind: Kind) async -> [String: [RecordEffect]] = { _, _, _ in [:] }
     /// Returns the risks of a change for what already runs, as warnings; for a dry run, also the order of its steps.
     public var consequences:
         @Sendable (_ new: Value, _ old: Value, _ kind: Kind, _ isTrial: Bool) async -> [APIWarning] = {

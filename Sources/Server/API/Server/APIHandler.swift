@@ -253,7 +253,9 @@ package struct APIHandler: Sendable {
             try access.require(KeyEndpoint.reading("", in: ""), of: requester)
             return try await recordedChanges.respond(request)
         case .nodes(let topic): return try await nodes.respond(request, topic, of: requester)
-        case .hosts(let topic): return try await hosts.respond(request, topic)
+        case .hosts(let topic):
+            let note: JournalNote = .creations(of: EtcdHost.kind, by: requester?.user ?? "an invited machine")
+            return try await note.inForce { () async throws(APIStatus) in try await hosts.respond(request, topic) }
         case .page(let topic, let name, let namespace):
             return try await pages.respond(request, topic, of: name, in: namespace)
         case .controllers(let name): return try await controllers.respond(request, name)
@@ -303,7 +305,9 @@ package struct APIHandler: Sendable {
             guard request.query("since") != nil else { return try await present.respond(request, of: requester) }
             return try await PeriodEndpoint(present: present, store: store, kinds: kinds, now: now())
                 .respond(request, of: requester)
-        case .archives(let sha256): return try await archives.respond(request, sha256)
+        case .archives(let sha256):
+            let note: JournalNote = .creations(of: EtcdRelease.kind, by: requester?.user ?? "unknown")
+            return try await note.inForce { () async throws(APIStatus) in try await archives.respond(request, sha256) }
         case .versions:
             guard let requester else { throw .unknownPath }
             return try await VersionsEndpoint(access: access, store: store, available: etcdVersions, now: now())

@@ -70,8 +70,9 @@ package struct AuthoredWrites: Sendable {
             name: "custom-resources", role: Role.operator.metadata.name,
             subjects: [AccessSubject(.user, requester.user)], namespaces: [id.namespace])
         let index: AccessIndex = AccessIndex(AccessPolicy(bindings: [binding]))
+        let witness: ChangeWitness = ChangeWitness(requester: requester, admission: admission)
         let records: RecordEndpoint = RecordEndpoint(
-            store: RecordGate(store: store, index: index) { _ in false }, admission: admission,
+            store: RecordGate(store: store, index: index, witness: witness) { _ in false }, admission: admission,
             rules: AccessGuard(requester: requester, index: index) { _ in true }, now: now, watches: WatchBoard(),
             shared: forms)
         var (verb, warnings): (AccessVerb, [String]) = (.delete, [])

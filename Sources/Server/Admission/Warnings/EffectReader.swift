@@ -31,6 +31,28 @@ struct EffectReader {
         return effects + [RecordEffect(.changes, object, dangerous: true)]
     }
 
+    /// The effects of a Secret or a traffic policy on each of its clusters; those on one cluster name no other.
+    func effectsOnClusters(_ new: Value?, replacing old: Value?, of kind: Kind) async -> [String: [RecordEffect]] {
+        guard kind == Secret.kind || kind == EtcdTrafficPolicy.kind, let record = new ?? old else { return [:] }
+        var clusters: [EtcdCluster] = []
+        // If the clusters cannot be read, the history keeps the change for the namespace.
+        if kind == Secret.kind {
+            clusters = (try? await users(ofSecret: record["metadata"])) ?? []
+        } else if let policy = try? EtcdTrafficPolicy(document: record),
+            let gateway = try? await store.find(
+                EtcdGateway.self, named: policy.spec.gatewayRef.name, in: policy.metadata.namespace)
+        {
+            clusters = (try? await self.clusters(ofGateway: [gateway.document])) ?? []
+        }
+        var effects: [String: [RecordEffect]] = [:]
+        for cluster in clusters {
+            var facts: EffectFacts = EffectFacts(now: .now)
+            facts.clusters = [cluster]
+            effects[cluster.metadata.name] = WriteEffects.of(new, replacing: old, of: kind, facts)
+        }
+        return effects
+    }
+
     private func clusters(ofGateway states: [Value]) async throws(StoreError) -> [EtcdCluster] {
         let gateways: [EtcdGateway] = states.compactMap { try? EtcdGateway(document: $0) }
         let namespace: String = gateways.first?.metadata.namespace ?? ""

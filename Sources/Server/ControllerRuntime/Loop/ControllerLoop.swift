@@ -142,13 +142,24 @@ public final class ControllerLoop<Work: Reconciler, Time: Clock>: Component wher
         if Task.isCancelled { return .stopped }
         do throws(StoreError) {
             if object != base || !record.isCommitted, !isShown(object, since: base, record) {
-                _ = try await store.writeBack(object, since: base)
+                try await write(object, since: base)
                 passes.metrics.wrote()
             }
         } catch {
             guard isKept(object, since: base, record, despite: error) else { return Self.verdict(of: error) }
         }
         return PassVerdict(result)
+    }
+
+    /// Stores the result of a pass, and in the same commit the work that it has finished.
+    private func write(_ object: Object, since base: Object) async throws(StoreError) {
+        let work: [JournalWrite] = reconciler.finishedWork(object, since: base, at: .now)
+        guard !work.isEmpty else {
+            _ = try await store.writeBack(object, since: base)
+            return
+        }
+        let note: JournalNote = JournalNote { _, _ in work }
+        _ = try await note.inForce { () async throws(StoreError) in try await store.writeBack(object, since: base) }
     }
 
     /// A held record may be older than what it describes, so not even its deletion has an effect.

@@ -28,6 +28,20 @@ public struct JournalNote: Sendable {
         self.describe = describe
     }
 
+    /// Runs `body` with this note for its writes.
+    public func inForce<Output, Failure: Error>(_ body: () async throws(Failure) -> Output) async throws(Failure)
+        -> Output
+    {
+        let result: Result<Output, Failure> = await Self.$current.withValue(self) {
+            do throws(Failure) {
+                return .success(try await body())
+            } catch {
+                return .failure(error)
+            }
+        }
+        return try result.get()
+    }
+
     /// What the changes of a write add to the history: the note of the task, and the coming and going of clusters.
     static func writes(for changes: [Change], at now: Timestamp) -> [JournalWrite] {
         var writes: [JournalWrite] = []
