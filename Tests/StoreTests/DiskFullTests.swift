@@ -42,7 +42,13 @@ struct DiskFullTests {
         #expect(try await names(store) == Set(acknowledged.map(\.metadata.name)))
         #expect(store.revision == acknowledged.last?.revision)
 
+        // The failed writes have left room for a few pages in the write-ahead log.
+        await #expect(throws: StoreError.full(path: options.path)) {
+            for _ in 0..<100 { try await TrialWrite.make(in: store) }
+        }
+
         unlink(mountPoint + "/filler")
+        try await TrialWrite.make(in: store)
         acknowledged.append(try await store.create(Widget("after")))
         #expect(acknowledged.suffix(2).map(\.revision) == [store.revision - 1, store.revision])
         await store.close()

@@ -17,7 +17,7 @@ actor ProblemBoard {
     private var behind: [Finding] = []
     private var lastStart: ContinuousClock.Instant = .now
     private var end = ContinuousClock.now
-    /// The clusters of the last report that have findings of the report itself, such as a lost backup.
+    /// The clusters of the last report that have findings of the report itself, such as a lost backup, or accepted ones.
     ///
     /// The reports of thousands of other clusters would only use memory.
     private(set) var reports: [ClusterReport] = []
@@ -108,7 +108,7 @@ actor ProblemBoard {
             reports = []
             reports.reserveCapacity(report.clusters.count)
             for index in report.clusters.indices
-            where report.clusters[index].findings.contains(where: \.inspection.isEmpty) {
+            where report.clusters[index].findings.contains(where: { $0.inspection.isEmpty || $0.isAccepted }) {
                 reports.append(report.clusters[index].brief)
             }
         }

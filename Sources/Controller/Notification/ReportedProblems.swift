@@ -1,3 +1,4 @@
+import Inspectors
 import Model
 import Plans
 import Report
@@ -35,10 +36,14 @@ enum ReportedProblems {
             let work = DeclaredWork(on: record, records.migrations, at: now)
             // After a restart, the last known phase explains findings until the members are observed again.
             let former = own.isStale ? Self.cause(in: record.status.phase) : []
-            for late in own.findings where late.cause == .controllerBehind {
+            let counting: [ReportedFinding] = own.findings.filter { !$0.isAccepted && !isOfController($0) }
+            fleet.accepted += joined(own.findings.filter(\.isAccepted).map(\.finding), id).filter { accepted in
+                !counting.contains { $0.finding.code == accepted.id.code }
+            }
+            for late in own.findings where isOfController(late) {
                 fleet.explained.insert(Problem.ID(namespace: own.namespace, cluster: own.name, code: late.finding.code))
             }
-            add(own.findings.filter { $0.cause != .controllerBehind }.map(\.finding), id, former, to: &fleet) {
+            add(counting.map(\.finding), id, former, to: &fleet) {
                 problem in
                 problem.labels = record.metadata.labels
                 problem.inspection = own.findings.first { $0.finding.code == problem.id.code }?.inspection ?? ""
@@ -66,6 +71,11 @@ enum ReportedProblems {
             fleet.problems.append(problem)
         }
         return fleet
+    }
+
+    /// Whether a finding of a cluster only follows from a problem of the controller.
+    private static func isOfController(_ reported: ReportedFinding) -> Bool {
+        reported.cause == .controllerBehind || reported.finding.code == .statusNotStored
     }
 
     /// The finding with which the report shows a phase, as far as it explains others.

@@ -69,6 +69,14 @@ struct ServerDocumentsTests {
         #expect(try await api.call("GET", "/livez").text == "ok\n")
     }
 
+    @Test("An advisory check shows its problem, and the controller stays ready")
+    func advisory() async throws {
+        let api = try await APIFixture { $0.readiness = [ReadinessCheck("writes", isAdvisory: true) { "no space" }] }
+        let answer = try await api.call("GET", "/readyz")
+        #expect(answer.status == 200)
+        #expect(answer.text == "[-]writes failed: no space\nreadyz check passed with warnings\n")
+    }
+
     @Test("A check that exceeds its time limit has failed")
     func slowReadiness() async throws {
         let api = try await APIFixture { options in
