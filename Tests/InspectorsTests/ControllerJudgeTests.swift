@@ -22,7 +22,8 @@ struct ControllerJudgeTests {
     @Test("One cause has one finding")
     func store() {
         #expect(Self.codes { $0.writeFailure = "locked" } == ["RecordsNotStored Critical"])
-        #expect(Self.codes { ($0.writeFailure, $0.readFailure) = ("damaged", "damaged") } == ["RecordsUnreadable Critical"])
+        #expect(
+            Self.codes { ($0.writeFailure, $0.readFailure) = ("damaged", "damaged") } == ["RecordsUnreadable Critical"])
         #expect(Self.codes { ($0.writeFailure, $0.disk) = ("full", (0, 1 << 30)) } == ["ControllerDiskFull Critical"])
         // One of several controllers is unfit then.
         #expect(Self.codes(name: "a") { $0.disk = (0, 1 << 30) }.isEmpty)

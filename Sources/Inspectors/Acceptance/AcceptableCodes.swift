@@ -18,14 +18,16 @@ package enum AcceptableCodes {
         "LearnerDiffers", "LearnerLagging", "LearnerMissing", "LearnerUnreachable", "LeaseCrowded", "LoadUneven",
         "LogBehind", "LogDiskSlow", "LogKeptByBackup", "LoginsCostly", "MemberComplains", "MemberLags",
         "MemberNeverStarted", "MemberReadFails", "MemberRemoved", "MemberRestarted", "MemberSilent",
-        "MemberUnreachable", "MembersDownWhilePaused", "MetricsUnavailable", "NetworkSlow", "NewConnectionsFail",
+        "MemberUnreachable", "MembersDownWhilePaused", "MemberWithoutVote", "MetricsUnavailable", "NetworkSlow",
+        "NewConnectionsFail",
         "NoBackup", "NodeFilesMissing", "NodeFilesOutdated", "NodeNotSynced", "NodeOfOtherCluster", "NotCompared",
         "NotHibernated", "Paused", "PeerLinkBroken", "PrefixCrowded", "PrefixHot", "ProposalsFailed",
         "ProposalsPending", "QuorumAtRisk", "QuorumOnOneNode", "QuotaFillsUp", "QuotaNearlyUsed", "QuotaVeryLarge",
         "QuotasDiffer", "RequestsFail", "RestoreGap", "RetiredClusterAnswers", "RetiredClusterChanged",
         "RetiredClusterRead", "RetirementIncomplete", "SlowProbe", "StandbyOutdated", "StorageHasUnprovenObjects",
         "StorageNotChecked", "UnplannedMembers", "Unprotected", "V2KeysNotBackedUp", "ValueNearLimit",
-        "VersionDefective", "VersionUnsupported", "VersionsDiffer", "VersionsPileUp", "VotersEven", "WeakerThanSource",
+        "VersionDefective", "VersionUnsupported", "VersionsDiffer", "VersionsPileUp", "VotersEven", "WatchersSlow",
+        "WeakerThanSource",
         "WorkStopped",
     ]
 

@@ -18,12 +18,18 @@ struct AcceptanceTests {
     private static func cluster(
         _ code: FindingCode = "VersionDefective", until: String = "2030-01-01", sights: [[Finding]]
     ) -> EtcdCluster {
-        var cluster = F.cluster { $0.spec.acceptedFindings = [FindingAcceptance(code, reason: "the sale", until: until)] }
-        for seen in sights { cluster.status.acceptedFindings = AcceptanceRule(of: cluster, at: F.now).extents(of: seen) }
+        var cluster = F.cluster {
+            $0.spec.acceptedFindings = [FindingAcceptance(code, reason: "the sale", until: until)]
+        }
+        for seen in sights {
+            cluster.status.acceptedFindings = AcceptanceRule(of: cluster, at: F.now).extents(of: seen)
+        }
         return cluster
     }
 
-    private static func report(_ cluster: EtcdCluster, _ found: [Finding], _ verdict: Verdict = .degraded) -> StatusReport {
+    private static func report(_ cluster: EtcdCluster, _ found: [Finding], _ verdict: Verdict = .degraded)
+        -> StatusReport
+    {
         let health = F.inspection(.health) { ($0.status.findings, $0.status.verdict) = (found, verdict) }
         return F.report([cluster], [health, F.inspection(.consistency)])
     }
@@ -107,8 +113,10 @@ struct AcceptanceTests {
 
     @Test("No cluster is OK while the controller cannot store its records")
     func unstored() {
-        let report = FleetRecords(clusters: [F.cluster()], inspections: [F.inspection(.health), F.inspection(.consistency)])
-            .with(storeTroubleAmong: [Finding(.recordsFull, .critical, "full", remedy: "Free space.")]).report(at: F.now)
+        let report = FleetRecords(
+            clusters: [F.cluster()], inspections: [F.inspection(.health), F.inspection(.consistency)]
+        )
+        .with(storeTroubleAmong: [Finding(.recordsFull, .critical, "full", remedy: "Free space.")]).report(at: F.now)
         #expect(report.clusters[0].state == .attention && report.clusters[0].findings.map(\.cause) == [.recordsFull])
     }
 }

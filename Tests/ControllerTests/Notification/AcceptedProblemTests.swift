@@ -18,7 +18,9 @@ struct AcceptedProblemTests {
         ] as [(String, String?)])
     func admission(code: String, problem: String?) {
         var cluster = EtcdCluster()
-        cluster.spec.acceptedFindings = [FindingAcceptance(FindingCode(rawValue: code), reason: "a", until: "2001-01-01")]
+        cluster.spec.acceptedFindings = [
+            FindingAcceptance(FindingCode(rawValue: code), reason: "a", until: "2001-01-01")
+        ]
         let problems = RecordRules.problems(ofCluster: cluster, replacing: nil).map(\.description)
         #expect(problems.map { $0.contains(problem ?? "") } == (problem == nil ? [] : [true]))
         #expect(RecordRules.warnings(of: cluster).contains { $0.contains("was accepted only until 2001-01-01") })
