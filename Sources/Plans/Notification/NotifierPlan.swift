@@ -96,6 +96,7 @@ package struct NotifierPlan: Sendable {
             next.closure =
                 unselected.contains(alert.id)
                 ? "the notifier no longer selects it" : fleet.inventory?.closure(of: alert) ?? ""
+            if fleet.accepted.contains(where: { $0.id == alert.id }) { next.closure = "the finding was accepted" }
         }
         (next.endTime, next.seenTime) = (end, nil)
         return next
