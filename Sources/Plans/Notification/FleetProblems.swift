@@ -35,8 +35,6 @@ package struct FleetProblems: Sendable, Equatable {
     package var accepted: [Problem] = []
     /// Each cluster's standing; empty without an inventory.
     package var standings: [JournalSubject: Standing] = [:]
-    /// Open problems that the spec of their cluster accepts; they are not in ``problems``.
-    package var accepted: [Problem] = []
     /// What exists; nil if that is unknown.
     package var inventory: FleetInventory?
     /// The problems whose cause has ended and whose inspection has not run since, each with the time of that end.
