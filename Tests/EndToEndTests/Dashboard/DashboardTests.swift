@@ -94,7 +94,8 @@ struct DashboardTests {
 
     /// The history of a cluster and that of the fleet show a change, whose text stays text.
     private static func checkHistory(_ browser: Browser, _ fixture: ControllerFixture) async throws {
-        let patch: Value = ["metadata": ["annotations": ["note": .string(hostile)]]]
+        let acceptance: Value = ["code": "NoBackup", "reason": .string(hostile), "until": "2099-01-01"]
+        let patch: Value = ["spec": ["acceptedFindings": [acceptance]]]
         try await fixture.succeed("patch", "ec", "orders", "-p", patch.json)
         try await eventually("the history has the change") {
             try await fixture.succeed("report", "--since", "1h", "-o", "html").contains("&lt;img src=x onerror")
