@@ -139,6 +139,21 @@ struct PeriodReportTests {
         #expect(Self.report([journal], .full).entries.count == 3)
     }
 
+    @Test("A request comes before the work of the same second, and a deletion is called so")
+    func changes() {
+        let journal = Self.journal("a") {
+            $0.changes = [
+                RecordedChange(
+                    .performed, kind: "EtcdCluster", name: "a", by: "", at: Self.at(5), effects: ["stopped a"]),
+                RecordedChange(
+                    .deleted, kind: "EtcdCluster", name: "a", by: "bob", at: Self.at(5) + .milliseconds(400),
+                    effects: ["asked to stop it"]),
+            ]
+        }
+        let expected = ["bob deleted EtcdCluster a and asked to stop it", "the controller stopped a"]
+        #expect(Self.report([journal]).entries.map(\.message) == expected)
+    }
+
     @Test("The limit keeps the most severe entries, in the order of time")
     func limit() {
         let noise = (1...300).map { Self.incident(.slowProbe, .warning, "slow", $0 * 60, $0 * 60 + 5) }

@@ -95,8 +95,10 @@ public struct PeriodBuilder: Sendable {
 
     /// The indices of the items that the timeline shows, oldest first.
     private func shown(of items: [PeriodItem]) -> [Int] {
-        let times: [Timestamp] = items.map(\.time)
-        func isEarlier(_ left: Int, _ right: Int) -> Bool { (times[left], left) < (times[right], right) }
+        let places: [(Int64, Int64)] = items.map(\.place)
+        func isEarlier(_ left: Int, _ right: Int) -> Bool {
+            places[left] == places[right] ? left < right : places[left] < places[right]
+        }
         switch extent {
         case .full: return items.indices.sorted(by: isEarlier)
         case .newest(let count): return Array(items.indices.sorted(by: isEarlier).suffix(count))

@@ -30,6 +30,7 @@ extension PeriodCluster {
         }
         let exposures: [Duration?] = [tally.worstExposure, loss?.duration(at: time.period.end)]
         worstExposureSeconds = exposures.compactMap { $0?.components.seconds }.max()
+        if worstExposureSeconds == 0, secondsWithoutWrites == nil { worstExposureSeconds = nil }
         wasWithoutBackup = tally.wasUnprotected || loss?.extent == .everything
         let hasLapses: Bool = [backups, trialRestores].contains { $0.map { $0.failed + $0.missed > 0 } ?? false }
         state = ReportState(worstOf: journal.incidents, needsAttention: hasLapses, isPartlyUnknown: secondsUnknown > 0)

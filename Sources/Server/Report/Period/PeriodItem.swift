@@ -25,6 +25,12 @@ struct PeriodItem {
         }
     }
 
+    /// Orders the timeline; work and incidents have only whole seconds, and follow a user's change of that second.
+    var place: (second: Int64, nanosecond: Int64) {
+        guard case .change(let change) = content, !change.user.isEmpty else { return (time.secondsSinceEpoch, .max) }
+        return (time.secondsSinceEpoch, time.nanosecondsSinceEpoch)
+    }
+
     var label: PeriodEntry.Label {
         switch content {
         case .unwatched: return .unknown
@@ -123,12 +129,15 @@ struct PeriodItem {
         entry.count = change.count
         let actor: String = change.user.isEmpty ? "the controller" : change.user
         let verb: String = change.action == .performed ? "worked on" : change.action.rawValue.lowercased()
-        entry.message =
-            "\(actor) \(change.effects.isEmpty ? "\(verb) \(change.kind) \(change.name)" : change.effects.listed)"
-            .inert
+        // The effects of a deletion do not say that the record is gone.
+        let isSaid: Bool =
+            [.created, .deleted].contains(change.action)
+            ? change.effects.contains { $0.hasPrefix(verb) } : !change.effects.isEmpty
+        let acts: [String] = (isSaid ? [] : ["\(verb) \(change.kind) \(change.name)"]) + change.effects
+        entry.message = "\(actor) \(acts.listed)".inert
         let shown: ArraySlice<RecordedChange.ChangedField> = change.changedFields.prefix(isFull ? .max : mostDetails)
         let isCluster: Bool = change.kind == EtcdCluster.kind.name
-        let record: String = isCluster || change.effects.isEmpty ? "" : "\(change.kind) \(change.name), "
+        let record: String = isCluster || !isSaid ? "" : "\(change.kind) \(change.name), "
         entry.details = shown.map { (record + text(of: $0)).inert }
         let others: Int = change.changedFields.count - shown.count + change.omittedFields
         if others > 0 { entry.details.append("and \(others.counted("more field"))") }

@@ -76,7 +76,10 @@ struct PeriodSummary {
         var clauses: [String] = []
         if !time.gaps.isEmpty { clauses.append("no controller watched for \(PeriodWords.text(time.gaps.total))") }
         if time.knownSince > time.period.start {
-            clauses.append("the history covers only the last \(PeriodWords.text(time.period.end - time.knownSince))")
+            let known: Duration = time.period.end - time.knownSince
+            clauses.append(
+                known < .seconds(1)
+                    ? "the history is empty" : "the history covers only the last \(PeriodWords.text(known))")
         }
         return clauses.isEmpty ? nil : clauses.joined(separator: "; ")
     }
