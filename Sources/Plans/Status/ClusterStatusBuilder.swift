@@ -233,6 +233,8 @@ package struct ClusterStatusBuilder {
             if cluster.spec.provider == .local, !wasFormed || cluster.isStarting(at: now) {
                 return cluster.status.members.isEmpty ? .pending : .creating
             }
+            // A member that starts without a quorum answers nothing, and the others cannot return.
+            if minorityWithData(cluster) != nil { return .quorumLost }
             // The controller sees the processes itself, so missing answers are not a network problem.
             return !processes.isEmpty && processes.values.allSatisfy { $0.pid == nil && !$0.isUnknown }
                 ? .quorumLost : .unknown
@@ -343,7 +345,7 @@ package struct ClusterStatusBuilder {
     }
 
     private func available(_ cluster: EtcdCluster, quorum: Int) -> Condition {
-        guard let judgement, judgement.verdict != .unknown else {
+        guard let judgement, judgement.verdict != .unknown || cluster.status.membersWithData != nil else {
             return Condition(
                 .available, .unknown, reason: unknownReason, message: judgement?.message ?? unseen)
         }

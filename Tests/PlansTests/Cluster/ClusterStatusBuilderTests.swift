@@ -61,17 +61,17 @@ struct ClusterStatusBuilderTests {
         return cluster.status
     }
 
-    @Test("Without a quorum, Ready counts the members that have their data")
-    func lostData() {
+    @Test("Without a quorum, Ready counts the members that have their data", arguments: [Verdict.quorumLost, .unknown])
+    func lostData(verdict: Verdict) {
         let status = Self.observed(ClusterPlanTests.situation()) { builder in
-            builder.judgement?.verdict = .quorumLost
+            builder.judgement?.verdict = verdict
             for name in ["m-0", "m-1"] {
                 builder.processes[name] = ProcessView(
                     phase: .failed, newRestarts: 0, message: "A long text. With a path.", trouble: .dataLost)
             }
         }
         #expect(status.conditions[.ready]?.message == "no quorum: 1 of 3 members has its data")
-        #expect(status.membersWithData == 1)
+        #expect(status.membersWithData == 1 && status.phase == .quorumLost)
     }
 
     @Test("A member that does not answer keeps its figures with their time, until it answers")
