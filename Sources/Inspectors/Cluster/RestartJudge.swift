@@ -1,8 +1,10 @@
 import Model
 
 extension FindingCode {
-    /// A member has restarted without a plan: information after one exit of a Local member, a warning if any keeps restarting.
+    /// A member ended unexpectedly a short time ago, and the controller restarted or replaced it.
     static let memberRestarted: FindingCode = "MemberRestarted"
+    /// A member has restarted three times or more without a plan, with less than an hour in between.
+    static let memberKeepsRestarting: FindingCode = "MemberKeepsRestarting"
 }
 
 /// Reports members that have restarted, because they are often down for less time than any report would show.
@@ -31,7 +33,7 @@ struct RestartJudge {
             ? "A process that is killed logs nothing: \(describe) shows how it ended."
             : "If the log ends without an error, look for a lack of memory, a failing liveness probe or a timer."
         return Finding(
-            .memberRestarted, .warning, members: [member.name],
+            .memberKeepsRestarting, .warning, members: [member.name],
             "\(member.name) keeps restarting: it restarted \(series.count) times\(span), and its clients lose their "
                 + "connections each time",
             remedy: "\(log) \(causes) The finding ends an hour after the last restart.", since: first)

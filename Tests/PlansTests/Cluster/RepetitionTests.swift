@@ -105,8 +105,8 @@ struct RepetitionTests {
     }
 
     private static let cases: [Case] = [
-        Case("three restarts between probes", "MemberRestarted") { $0.restart(1, times: 3) },
-        Case("a restart every 50 minutes", "MemberRestarted") { $0.restart(1, times: 3, every: 3000) },
+        Case("three restarts between probes", "MemberKeepsRestarting") { $0.restart(1, times: 3) },
+        Case("a restart every 50 minutes", "MemberKeepsRestarting") { $0.restart(1, times: 3, every: 3000) },
         Case("a restart every two hours") { $0.restart(1, times: 5, every: 7200) },
         Case("two restarts") { $0.restart(1, times: 2) },
         Case("an hour after the last restart") { world in
@@ -132,7 +132,7 @@ struct RepetitionTests {
                 world.restart(0)
             }
         },
-        Case("the only member starts three times between two probes", "MemberRestarted") { world in
+        Case("the only member starts three times between two probes", "MemberKeepsRestarting") { world in
             world = World(size: 1)
             world.elect(terms: 3)
         },
@@ -143,11 +143,11 @@ struct RepetitionTests {
                 world.restart(0)
             }
         },
-        Case("a Local member is killed three times", "MemberRestarted") { world in
+        Case("a Local member is killed three times", "MemberKeepsRestarting") { world in
             world = World(true)
             world.restart(2, times: 3, isReported: true)
         },
-        Case("a Local member ends three times while no controller runs", "MemberRestarted") { world in
+        Case("a Local member ends three times while no controller runs", "MemberKeepsRestarting") { world in
             world = World(true)
             world.restart(2, times: 3)
         },

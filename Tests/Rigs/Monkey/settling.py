@@ -14,7 +14,8 @@ SETTLE_LIMIT, REPORT_LIMIT = 330, 150
 COMMAND = re.compile(r'([`"])lodestone (?!edit|logs|describe|events|report|get|check)(.*?)\1')
 # Warnings that rightly report faults a short time ago, a busy machine, or a choice of the life.
 TOLERATED = {'MemberRestarted', 'LeaderChanges', 'ProposalsFailed', 'RequestsFail', 'SlowProbe', 'LogDiskSlow',
-             'DatabaseSlow', 'NetworkSlow', 'ControllerBehind', 'WeakerThanSource', 'QuotaFillsUp'}
+             'DatabaseSlow', 'NetworkSlow', 'ControllerBehind', 'WeakerThanSource', 'QuotaFillsUp',
+             'MemberKeepsRestarting'}
 
 
 def member_difference(member, spec):
