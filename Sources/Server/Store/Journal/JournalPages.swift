@@ -43,21 +43,32 @@ struct PageName: Sendable, Equatable {
     }
 
     /// Reads a name; nil for a page of a later version.
-    init?(_ text: String) {
-        let words: [Substring.UTF8View] = text.utf8.split(
-            separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-        func word(_ index: Int) -> String { index < words.count ? String(Substring(words[index])) : "" }
-        let week: JournalWeek? = Int64(word(3)).map { JournalWeek(number: $0) }
+    ///
+    /// A report reads thousands of names, so this makes no list of words, and no subject that is known.
+    init?(_ bytes: [UInt8], of known: JournalSubject? = nil) {
+        var position: Int = 0
+        func next() -> Range<Int> {
+            let start: Int = min(position, bytes.count)
+            var end: Int = start
+            while end < bytes.count, bytes[end] != UInt8(ascii: "/") { end += 1 }
+            position = end + 1
+            return start..<end
+        }
+        func text(_ word: Range<Int>) -> String { String(decoding: bytes[word], as: UTF8.self) }
+        func letter(_ word: Range<Int>) -> Unicode.Scalar { word.count == 1 ? .init(bytes[word.lowerBound]) : " " }
+        let folder: Unicode.Scalar = letter(next())
+        let (namespace, name, third): (Range<Int>, Range<Int>, Range<Int>) = (next(), next(), next())
+        let week: JournalWeek? = Int64(text(third)).map { JournalWeek(number: $0) }
         let place: Place
-        switch (word(0), week, word(4)) {
+        switch (folder, week, letter(next())) {
         case ("h", _, _): place = .head
-        case ("o", _, _): place = .open(word(3))
-        case ("p", let week?, "e"): place = .entries(week, part: Int(UInt32(word(5)) ?? 0))
+        case ("o", _, _): place = .open(text(third))
+        case ("p", let week?, "e"): place = .entries(week, part: Int(UInt32(text(next())) ?? 0))
         case ("p", let week?, "t"): place = .tallies(week)
         case ("w", let week?, _): place = .watched(week)
         default: return nil
         }
-        self.init(JournalSubject(namespace: word(1), name: word(2)), place)
+        self.init(known ?? JournalSubject(namespace: text(namespace), name: text(name)), place)
     }
 
     var text: String {
@@ -113,13 +124,15 @@ struct JournalPages {
     }
 
     /// The pages whose names begin with a folder, in order, from the name `first` in it.
-    func pages(in folder: String, from first: String = "") throws(SQLiteError) -> [Page] {
+    func pages(in folder: String, from first: String = "", of known: JournalSubject? = nil) throws(SQLiteError)
+        -> [Page]
+    {
         var found: [Page] = []
         try connection.query(
             "SELECT name, document FROM records WHERE kind = ?1 AND namespace = '' AND name >= ?2 AND name < ?3 "
                 + "ORDER BY name", [.text(Self.kind), .text(folder + first), .text(folder.dropLast() + "0")]
         ) { row in
-            if let name = PageName(row.text(0)) { found.append((name, row.bytes(1))) }
+            if let name = PageName(row.bytes(0), of: known) { found.append((name, row.bytes(1))) }
             return true
         }
         return found

@@ -1,9 +1,11 @@
 internal import Model
 
-/// Reads the history of incidents and changes; the calling task decodes the pages.
+/// Reads the history of incidents and changes; the reader's thread only copies the pages.
 struct JournalReader {
     /// How many subjects are read at once; other reads wait meanwhile.
     private static let stretch: Int = 64
+    /// How many stretches are in memory at once.
+    private static let width: Int = 3
 
     let reader: RecordReader
     let now: Timestamp
@@ -55,7 +57,7 @@ struct JournalReader {
             guard let end = found.last else { break }
             last = end.name
             for (text, byteCount) in found {
-                guard let name = PageName(text) else { continue }
+                guard let name = PageName(Array(text.utf8)) else { continue }
                 switch name.place {
                 case .head, .open, .watched: reserved += byteCount
                 case .entries, .tallies: sizes[name.subject, default: 0] += byteCount
@@ -79,18 +81,39 @@ struct JournalReader {
         of heads: [(JournalSubject, JournalHead)], during period: TimeSpan
     ) async throws(StoreError) -> [ClusterJournal] {
         let first: String = PageName.digits(JournalWeek(of: period.start))
-        var journals: [ClusterJournal] = []
-        for start in stride(from: 0, to: heads.count, by: Self.stretch) {
-            let some: ArraySlice<(JournalSubject, JournalHead)> = heads[start...].prefix(Self.stretch)
-            let found: [[JournalPages.Page]] = try await reader.journal { (pages) throws(SQLiteError) in
-                try some.map { (head) throws(SQLiteError) in
-                    try pages.pages(in: PageName.weeks(of: head.0), from: first)
-                        + pages.pages(in: PageName.opens(of: head.0))
+        typealias Part = (start: Int, journals: Result<[ClusterJournal], StoreError>)
+        // One stretch is decoded while the next one is read.
+        let parts: [Part] = await withTaskGroup(of: Part.self) { group in
+            var parts: [Part] = []
+            for start in stride(from: 0, to: heads.count, by: Self.stretch) {
+                if start >= Self.stretch * Self.width, let part = await group.next() { parts.append(part) }
+                group.addTask {
+                    let some: ArraySlice<(JournalSubject, JournalHead)> = heads[start...].prefix(Self.stretch)
+                    do throws(StoreError) {
+                        return (start, .success(try await self.journals(of: some, from: first, during: period)))
+                    } catch {
+                        return (start, .failure(error))
+                    }
                 }
             }
-            journals += zip(some, found).map { ClusterJournal($0.0, $0.1, $1, during: period, at: now) }
+            for await part in group { parts.append(part) }
+            return parts
         }
+        var journals: [ClusterJournal] = []
+        for part in parts.sorted(by: { $0.start < $1.start }) { journals += try part.journals.get() }
         return journals
+    }
+
+    private func journals(
+        of heads: ArraySlice<(JournalSubject, JournalHead)>, from first: String, during period: TimeSpan
+    ) async throws(StoreError) -> [ClusterJournal] {
+        let found: [[JournalPages.Page]] = try await reader.journal { (pages) throws(SQLiteError) in
+            try heads.map { (head) throws(SQLiteError) in
+                try pages.pages(in: PageName.weeks(of: head.0), from: first, of: head.0)
+                    + pages.pages(in: PageName.opens(of: head.0), of: head.0)
+            }
+        }
+        return zip(heads, found).map { ClusterJournal($0.0, $0.1, $1, during: period, at: now) }
     }
 
     private func pages(in folder: String) async throws(StoreError) -> [JournalPages.Page] {
@@ -121,8 +144,13 @@ extension ClusterJournal {
                 head.noteLoss(before: min(name.week?.span.end ?? now, now))
             }
         }
-        incidents.sort { $0.start < $1.start }
-        changes.sort { $0.time < $1.time }
+        // Most are in order already, and a sort copies each entry for each comparison.
+        if incidents.indices.dropFirst().contains(where: { incidents[$0].start < incidents[$0 - 1].start }) {
+            incidents.sort { $0.start < $1.start }
+        }
+        if changes.indices.dropFirst().contains(where: { changes[$0].time < changes[$0 - 1].time }) {
+            changes.sort { $0.time < $1.time }
+        }
         (uid, labels, removalTime) = (head.uid, head.labels, head.removalTime)
         (firstTime, completeSince) = (head.firstTime, head.completeSince)
     }
