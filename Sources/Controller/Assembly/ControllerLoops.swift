@@ -116,7 +116,7 @@ public enum ControllerLoops {
             parts.mirrorLoop(options, logger: logger, metrics: metrics), parts.memberWatch, parts.gatewayOrphans,
             parts.deletionWatch(logger: logger), parts.stoppedWork,
             WatchedLogs(store: parts.store, logs: parts.probes.logs), parts.idleTimes,
-            FindingLog(problems: notifying.problems, events: parts.events, logger: logger),
+            IncidentRecorder(store: parts.store, problems: notifying.problems, events: parts.events, logger: logger),
             JournalSweeper(store: parts.store, logger: logger),
             OrphanWatch(store: parts.store, hosts: parts.local.hosts, orphans: parts.orphans, logger: logger),
             QuarantineKeeper(
