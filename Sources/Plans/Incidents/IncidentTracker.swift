@@ -40,8 +40,6 @@ package struct IncidentTracker: Sendable {
     private static let ofOldResults: Set<FindingCode> = [
         .statusStale, .inspectionStale, .gatewayUnknown, .storageNotChecked,
     ]
-    /// A finding that reports a moment for some minutes.
-    private static let momentary: FindingCode = "MemberRestarted"
 
     private var subjects: [JournalSubject: Subject] = [:]
     /// When the present time of watching began.
@@ -165,7 +163,10 @@ package struct IncidentTracker: Sendable {
         if id.cluster.isEmpty, subject.open[id]?.unwatchedSince != nil, fleet.time - start < Self.warmUp { return true }
         // A cluster that has lost further members has not recovered.
         let isWorse: Bool = subject.open.values.contains { $0.isOutage && !Outage.alarms.contains($0.incident.code) }
-        return fleet.isUncertain(id) || id.code == .clusterDegraded && isWorse
+        if id.code == .clusterDegraded, isWorse { return true }
+        // The cluster's own passes observe it while its health inspections are suspended.
+        let isOfReport: Bool = subject.open[id]?.problem.inspection.isEmpty == true && id.object.isEmpty
+        return fleet.isUncertain(id) && !(isOfReport && fleet.standings[id.subject]?.isObservedAlone == true)
     }
 
     private mutating func take(_ reported: Problem, of fleet: FleetProblems, in subject: inout Subject) {
@@ -184,8 +185,9 @@ package struct IncidentTracker: Sendable {
         if id.code == .statusStale {
             problem.finding.since = max(fleet.standings[id.subject]?.observedTime ?? start, start)
         }
-        if id.code == Self.momentary, let open = subject.open[id], open.problem.finding.since != problem.finding.since {
-            subject.open[id] = nil
+        if subject.open[id]?.isFollowed(by: problem) == true {
+            end(id, in: &subject, at: fleet.time, because: nil)
+            subject.ends[id] = nil
         }
         take(problem, id.code == .statusStale ? .unknown : .serving, in: &subject, at: fleet.time)
         if !fleet.isUncertain(id) || id.code == .statusStale { subject.open[id]?.unwatchedSince = nil }
@@ -200,7 +202,7 @@ package struct IncidentTracker: Sendable {
         if var open = subject.open[id] {
             let before: Incident = open.incident
             if open.take(problem, at: now) { news.lines.append(Line(change: .changed, problem: open.problem)) }
-            if open.incident != before, id.code != Self.momentary { write(open.incident, of: id) }
+            if open.incident != before, !open.isMomentary { write(open.incident, of: id) }
             subject.open[id] = open
             return
         }
@@ -209,7 +211,7 @@ package struct IncidentTracker: Sendable {
             problem, impact: impact, start: min(max(since, subject.ends[id] ?? since), now), at: now)
         subject.open[id] = open
         var incident: Incident = open.incident
-        if id.code == Self.momentary { incident.end = incident.start }
+        if open.isMomentary { incident.end = incident.start }
         write(incident, of: id)
         news.lines.append(Line(change: .began, problem: open.problem))
     }
@@ -219,7 +221,7 @@ package struct IncidentTracker: Sendable {
     {
         guard let open = subject.open.removeValue(forKey: id) else { return }
         news.lines.append(Line(change: reason.map(Change.closed) ?? .ended, problem: open.problem))
-        guard id.code != Self.momentary, reason != FleetInventory.deletion else { return }
+        guard !open.isMomentary, reason != FleetInventory.deletion else { return }
         var incident: Incident = open.incident
         incident.end = max(incident.start, min(time, open.unwatchedSince ?? time).wholeSeconds)
         let isUnseen: Bool = open.unwatchedSince.map { $0 < time } ?? false

@@ -4,6 +4,7 @@ import Model
 struct OpenIncident: Sendable {
     /// How long a problem may outlast the planned work that caused it.
     private static let aftermath: Duration = .seconds(15)
+    private static let restarted: FindingCode = "MemberRestarted"
 
     /// The incident with its worst state.
     private(set) var incident: Incident
@@ -41,6 +42,16 @@ struct OpenIncident: Sendable {
 
     /// Whether the status of the cluster decides its end, and not the report.
     var isOutage: Bool { incident.impact != .serving && incident.code != .statusStale }
+
+    /// Whether its finding reports a moment for some minutes; the incident ends when it begins.
+    var isMomentary: Bool { incident.code == Self.restarted && incident.severity == .info && incident.plannedWork.isEmpty }
+
+    /// Whether a sighting is another incident: a further single restart, or a series of restarts that begins or ends.
+    func isFollowed(by seen: Problem) -> Bool {
+        guard incident.code == Self.restarted else { return false }
+        return seen.finding.severity != problem.finding.severity
+            || isMomentary && seen.finding.since != problem.finding.since
+    }
 
     /// Takes a further sighting; returns whether it is news for the log, which other figures are not.
     mutating func take(_ seen: Problem, at now: Timestamp) -> Bool {
