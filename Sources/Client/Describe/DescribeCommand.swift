@@ -1,4 +1,5 @@
 import Model
+import Report
 
 /// `lodestone describe`: shows the details of records as text.
 struct DescribeCommand: Command {
@@ -94,6 +95,15 @@ struct DescribeCommand: Command {
             description.backups = try await reader.records(RecordQuery(EtcdBackup.kind, namespace: namespace))
             description.trends = try await TrendText.read(
                 RecordAnswer<EtcdCluster>(document).record.metadata, with: client, at: session.now())
+        }
+        if kind.kind == EtcdInspection.kind {
+            let inspection: EtcdInspection = try RecordAnswer<EtcdInspection>(document).record
+            do {
+                description.timeline = try await PeriodReading.timeline(of: inspection, from: client)
+            } catch {
+                // The record is worth showing without its history.
+                try session.warnOnce("the history is not shown: \(error)")
+            }
         }
         return description
     }

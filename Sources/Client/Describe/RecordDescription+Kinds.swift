@@ -166,6 +166,7 @@ extension RecordDescription {
         if let writes = status.writes {
             lines += section("Most written", WriteText(report: writes, paint: paint).lines)
         }
+        if !timeline.isEmpty { lines += section("History", PeriodText(paint: paint).timeline(timeline)) }
         var history = TextTable(["SINCE", "UNTIL", "RUNS", "VERDICT", "MESSAGE"], rightAligned: [2])
         for entry in status.history {
             history.add([
@@ -173,7 +174,7 @@ extension RecordDescription {
                 .init(entry.verdict.rawValue, entry.verdict.style), .init(entry.message),
             ])
         }
-        if !status.history.isEmpty { lines += section("History", history.lines(paint)) }
+        if !status.history.isEmpty { lines += section("Runs", history.lines(paint)) }
         return lines
     }
 

@@ -1,5 +1,6 @@
 import Manifests
 import Model
+import Report
 
 /// A record as text for people: its identity, status, conditions, spec and events.
 struct RecordDescription {
@@ -10,6 +11,8 @@ struct RecordDescription {
     var inspections: [EtcdInspection] = []
     var backups: [EtcdBackup] = []
     var trends: ClusterTrends?
+    /// The incidents of an inspection, and the times in which no controller watched.
+    var timeline: [PeriodEntry] = []
 
     /// The description of one record of `kind`, as lines.
     ///

@@ -44,7 +44,9 @@ struct OpenIncident: Sendable {
     var isOutage: Bool { incident.impact != .serving && incident.code != .statusStale }
 
     /// Whether its finding reports a moment for some minutes; the incident ends when it begins.
-    var isMomentary: Bool { incident.code == Self.restarted && incident.severity == .info && incident.plannedWork.isEmpty }
+    var isMomentary: Bool {
+        incident.code == Self.restarted && incident.severity == .info && incident.plannedWork.isEmpty
+    }
 
     /// Whether a sighting is another incident: a further single restart, or a series of restarts that begins or ends.
     func isFollowed(by seen: Problem) -> Bool {

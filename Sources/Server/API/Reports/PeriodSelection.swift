@@ -13,6 +13,10 @@ struct PeriodSelection: Sendable {
     let names: Set<String>
     private let selector: LabelSelector
     private let scope: ReportScope
+    /// The inspection whose incidents alone are selected; nil for all incidents and changes.
+    private let inspection: String?
+    /// Whether the outages are selected with those incidents; they belong to no inspection.
+    private let hasOutages: Bool
 
     init(_ request: HTTPServerRequest, within scope: ReportScope) throws(APIStatus) {
         do {
@@ -22,6 +26,8 @@ struct PeriodSelection: Sendable {
         }
         names = Set((scope.cluster ?? "").split(separator: ",").map(String.init))
         self.scope = scope
+        inspection = request.query("inspection")
+        hasOutages = request.isOn("outages")
     }
 
     /// Whether a subject with its last labels is selected.
@@ -45,6 +51,14 @@ struct PeriodSelection: Sendable {
         }
         for index in part.journals.indices where !scope.hasGateways {
             part.journals[index].incidents.removeAll { Self.gatewayCodes.contains($0.code) }
+        }
+        guard let inspection else { return part }
+        for index in part.journals.indices {
+            part.journals[index].changes = []
+            part.journals[index].incidents.removeAll { incident in
+                let isOutage: Bool = incident.impact != .serving || incident.code == .clusterDegraded
+                return incident.source != inspection && !(hasOutages && isOutage)
+            }
         }
         return part
     }
