@@ -31,6 +31,11 @@ enum ReportedProblems {
             let health = own.inspections.filter { $0.type == .health }
             let isUnseen = !health.isEmpty && health.allSatisfy { $0.verdict == .unknown }
             if own.isStale || own.phase == .unknown || isUnseen { fleet.uncertain.insert(place) }
+            if withInventory {
+                var standing: FleetProblems.Standing = .init(observedTime: own.observedTime, loss: own.loss)
+                standing.isObservedAlone = isUnseen && !own.isStale && own.phase != .unknown
+                fleet.standings[JournalSubject(namespace: own.namespace, name: own.name)] = standing
+            }
             guard !own.findings.isEmpty else { continue }
             let id = Problem.ID(namespace: own.namespace, cluster: own.name, code: "")
             let work = DeclaredWork(on: record, records.migrations, at: now)

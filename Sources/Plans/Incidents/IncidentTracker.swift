@@ -164,7 +164,8 @@ package struct IncidentTracker: Sendable {
         // A cluster that has lost further members has not recovered.
         let isWorse: Bool = subject.open.values.contains { $0.isOutage && !Outage.alarms.contains($0.incident.code) }
         if id.code == .clusterDegraded, isWorse { return true }
-        return fleet.isUncertain(id)
+        let isOfReport: Bool = subject.open[id]?.problem.inspection.isEmpty == true && id.object.isEmpty
+        return fleet.isUncertain(id) && !(isOfReport && fleet.standings[id.subject]?.isObservedAlone == true)
     }
 
     private mutating func take(_ reported: Problem, of fleet: FleetProblems, in subject: inout Subject) {

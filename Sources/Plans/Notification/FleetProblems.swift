@@ -13,6 +13,8 @@ package struct FleetProblems: Sendable, Equatable {
     package struct Standing: Sendable, Equatable {
         package let observedTime: Timestamp?
         package let loss: PossibleLoss
+        /// Whether the cluster's own passes know its state, although no health inspection has a verdict.
+        package var isObservedAlone: Bool = false
 
         package init(observedTime: Timestamp?, loss: PossibleLoss) {
             self.observedTime = observedTime
