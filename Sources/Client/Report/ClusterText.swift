@@ -163,13 +163,16 @@ struct ClusterText {
             case .changeLog: "the change log"
             case .copy: "a copy of the backups"
             case .standby: "a standby"
-            case nil: ""
+            case nil: "a storage"
             }
         let rest: String = loss.extent == .nothing ? "all writes" : "the earlier writes"
-        return [
-            .init("Would lose", .bold), .init(loss.extent.rawValue, loss.style), .init(""),
-            .init(loss.text(at: now) + (keeper.isEmpty ? "" : "; \(keeper) has \(rest)")),
-        ]
+        let sentence: String =
+            switch loss.extent {
+            case .everything: "no backup, copy or standby has the data"
+            case .unknown: "no backup, copy or standby is known to have the present data"
+            case .nothing, .recent, .notServing: "\(loss.text(at: now)); \(keeper) has \(rest)"
+            }
+        return [.init("Would lose", .bold), .init(loss.extent.rawValue, loss.style), .init(""), .init(sentence)]
     }
 
     private func row(_ backup: BackupReport) -> [TextTable.Cell] {

@@ -75,7 +75,7 @@ struct ReportTextTests {
                   Health        Unknown      50s ago   stale; last verdict Healthy: 3 of 3 members serve
                   Consistency   Diverged     4s ago    orders-2 differs
                   Backup        None         never     no schedule
-                  Would lose    Everything             everything
+                  Would lose    Everything             no backup, copy or standby has the data
                   Findings
                     CRITICAL  MemberDiverged (orders-2), for 1m30s: orders-2 holds other data at revision 10230
                               Remedy: replace the member

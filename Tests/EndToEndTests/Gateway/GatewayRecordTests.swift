@@ -192,7 +192,7 @@ struct GatewayRecordTests {
                     for client in clients {
                         try await Self.expect("second") { try await client.etcdctl("get", "cluster") }
                     }
-                    #expect(try await fixture.lodestone("report").output.contains(endpoints[1]))
+                    #expect(try await fixture.lodestone("report", "second").output.contains(endpoints[1]))
                     #expect(try await fixture.lodestone("logs", "first", "--gateway", "front").status == 1)
                     #expect(try await fixture.succeed("logs", "second", "--gateway", "front").contains("front-1 "))
                 }
