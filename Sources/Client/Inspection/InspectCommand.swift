@@ -135,6 +135,9 @@ struct InspectCommand: Command {
         guard let status = checkups.lazy.map(\.status).first(where: { $0.checks.contains { $0.name == name } }),
             let check = status.checks.first(where: { $0.name == name })
         else { throw CommandFailure("etcdcluster/\(cluster) has no result of the check \"\(name)\"") }
+        let record: Value = try await client.get(RecordQuery(EtcdCluster.kind, namespace: namespace, name: cluster))
+        let reported: [ReportedFinding] = AcceptanceRule(of: try EtcdCluster(answer: record), at: session.now())
+            .marking(status.findings.filter { $0.check == name }.map { ReportedFinding($0) })
         var result = CheckedInspection()
         (result.type, result.verdict, result.message) = (.checkup, check.verdict, check.message)
         (result.findings, result.checks) = (status.findings.filter { $0.check == name }, [check])
@@ -145,16 +148,18 @@ struct InspectCommand: Command {
             try session.console.write(format.text(of: result.encoded))
         } else {
             let paint = session.console.page
-            let findings = ClusterText(paint: paint, now: session.now()).findings(
-                result.findings.map { ReportedFinding($0) })
+            let findings = ClusterText(paint: paint, now: session.now()).findings(reported)
             let lines = CheckedInspection.table([check], paint) + findings + result.details(paint)
             for line in paint.fitting(lines) { try session.console.print(line) }
         }
-        return exitCode(of: check, result.findings)
+        return exitCode(of: check, reported)
     }
 
-    private func exitCode(of check: CheckResult, _ findings: [Finding]) -> ExitCode {
-        let severities = findings.map(\.severity) + [check.verdict.severity].compactMap { $0 }
+    private func exitCode(of check: CheckResult, _ findings: [ReportedFinding]) -> ExitCode {
+        // The verdict Degraded only sums up the findings.
+        let isSummary: Bool = check.verdict == .degraded && findings.contains(where: \.isAccepted)
+        let ofVerdict: [Severity] = isSummary ? [] : [check.verdict.severity].compactMap(\.self)
+        let severities: [Severity] = findings.filter { !$0.isAccepted }.map(\.severity) + ofVerdict
         return threshold.severity.map { limit in severities.contains { $0 >= limit } } ?? false ? .findings : .success
     }
 
@@ -182,7 +187,7 @@ struct InspectCommand: Command {
             throw CommandFailure("etcdcluster/\(cluster) has no result of the check \"\(check)\"")
         }
         try session.console.write(part.text)
-        return exitCode(of: result, part.cluster.findings.map(\.finding))
+        return exitCode(of: result, part.cluster.findings)
     }
 
     /// Waits a moment until the status of the cluster contains the new observation of its members.

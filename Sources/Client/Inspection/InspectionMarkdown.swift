@@ -49,7 +49,7 @@ struct InspectionMarkdown {
         return [
             "- **\(finding.severity.rawValue) \(finding.code.rawValue)**\(members)\(since): \(finding.message.markdown)",
             "  Remedy: \(steps.joined())",
-        ]
+        ] + (reported.accepted.map { ["  Accepted until \($0.until.markdown): \($0.reason.markdown)"] } ?? [])
     }
 
     private func table(_ headings: [String], _ rows: [[String]]) -> [String] {

@@ -89,7 +89,9 @@ struct ReportText {
             (summary.warningFindings, .warning, summary.warningFindings == 1 ? "warning" : "warnings"),
             (summary.infoFindings, .info, "info"),
         ]
-        let found = findings.filter { $0.0 > 0 }.map { paint($0.1.style, "\($0.0) \($0.2)") }.joined(separator: ", ")
+        var parts: [String] = findings.filter { $0.0 > 0 }.map { paint($0.1.style, "\($0.0) \($0.2)") }
+        if summary.acceptedFindings > 0 { parts.append("\(summary.acceptedFindings) accepted") }
+        let found: String = parts.joined(separator: ", ")
         return [
             "\(summary.clusters.counted("cluster")): \(counts). "
                 + "\(ServingCount(summary.serving, of: summary.members, hidden: hidden)). "

@@ -44,6 +44,12 @@ package struct AcceptanceRule {
     /// The findings with their acceptances and causes, in the order of the report.
     func applied(to findings: [ReportedFinding]) -> [ReportedFinding] {
         guard !acceptances.isEmpty else { return Symptoms.explaining(findings) }
+        let all: [ReportedFinding] = marking(findings)
+        return Symptoms.explaining(all.filter { !$0.isAccepted }) + Symptoms.explaining(all.filter(\.isAccepted))
+    }
+
+    /// The findings with their acceptances.
+    package func marking(_ findings: [ReportedFinding]) -> [ReportedFinding] {
         var all: [ReportedFinding] = findings
         for index in all.indices {
             let finding: Finding = all[index].finding
@@ -54,7 +60,7 @@ package struct AcceptanceRule {
         }
         // A consequence can have consequences itself.
         while let (index, acceptance) = Self.nextConsequence(in: all) { all[index].accepted = acceptance }
-        return Symptoms.explaining(all.filter { !$0.isAccepted }) + Symptoms.explaining(all.filter(\.isAccepted))
+        return all
     }
 
     private func isInForce(_ acceptance: FindingAcceptance) -> Bool { acceptance.end.map { now < $0 } ?? false }

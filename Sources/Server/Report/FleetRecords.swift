@@ -85,14 +85,14 @@ public struct FleetRecords: Sendable {
     }
 
     /// A cluster that the controller can neither repair nor back up is not OK.
-    private static func markUnstored(_ cluster: inout ClusterReport, because cause: FindingCode) {
+    private func markUnstored(_ cluster: inout ClusterReport, because cause: FindingCode) {
         guard cluster.state == .ok else { return }
         var unstored: ReportedFinding = ReportedFinding(
             Finding(
                 .statusNotStored, .warning,
                 "the controller cannot store its records, so it cannot repair or back up this cluster",
                 remedy: "Run `lodestone report` as an administrator, and follow the remedy of \(cause.rawValue)."))
-        unstored.cause = cause
+        if findings.contains(where: { $0.code == cause }) { unstored.cause = cause }
         cluster.findings.insert(unstored, at: 0)
         cluster.state = .attention
     }
@@ -109,7 +109,7 @@ public struct FleetRecords: Sendable {
         }
         for (index, own) in report.clusters.enumerated() {
             mark(&report.clusters[index].state, of: "\(own.namespace)/\(own.name)")
-            if let storeTrouble { Self.markUnstored(&report.clusters[index], because: storeTrouble) }
+            if let storeTrouble { markUnstored(&report.clusters[index], because: storeTrouble) }
         }
         for (index, own) in report.migrations.enumerated() {
             mark(&report.migrations[index].state, of: "\(own.namespace)/\(own.name)")

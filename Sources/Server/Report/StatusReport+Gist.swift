@@ -26,7 +26,9 @@ extension ClusterReport {
         lines += inspections.map { "\($0.name) \($0.verdict.rawValue)" }
         lines.append("\(backup.name) \(backup.isOverdue) \(backup.running)")
         if let drill { lines.append("\(drill.verdict?.rawValue ?? "") \(drill.running)") }
-        lines += findings.map { "\($0.severity.rawValue) \($0.finding.code.rawValue) \($0.finding.members)" }
+        lines += findings.map {
+            "\($0.severity.rawValue) \($0.finding.code.rawValue) \($0.finding.members) \($0.isAccepted)"
+        }
         return lines
     }
 

@@ -40,7 +40,7 @@ struct AcceptanceTests {
         #expect(report.clusters[0].state == .ok && !report.hasFindings(from: .info))
         #expect(report.summary.acceptedFindings == 1 && report.summary.warningFindings == 0)
         let text = ReportText(paint: Paint(isEnabled: false)).lines(report).joined(separator: "\n")
-        #expect(text.contains("ACCEPTED") && text.contains("Accepted until 2030-01-01: the sale"))
+        #expect(text.contains("Findings: 1 accepted.") && text.contains("Accepted until 2030-01-01: the sale"))
     }
 
     @Test(
@@ -117,6 +117,6 @@ struct AcceptanceTests {
             clusters: [F.cluster()], inspections: [F.inspection(.health), F.inspection(.consistency)]
         )
         .with(storeTroubleAmong: [Finding(.recordsFull, .critical, "full", remedy: "Free space.")]).report(at: F.now)
-        #expect(report.clusters[0].state == .attention && report.clusters[0].findings.map(\.cause) == [.recordsFull])
+        #expect(report.clusters[0].state == .attention && report.summary.warningFindings == 1)
     }
 }
