@@ -9,7 +9,7 @@ extension FinishedWork {
             !Self.runs(former.next, old)
         {
             let verb: String = former.isDowngrade ? "downgraded" : "upgraded"
-            add("\(verb) \(name) from \(former.from) to \(former.next)", since: former.startTime)
+            add("\(verb) \(name) from \(former.from) to \(former.next)", since: start(of: former))
         }
         // The member that was trying other settings, and has kept or lost them in this pass.
         let trial: MemberStatus? = old.plannedMembers.first { before in
@@ -23,13 +23,18 @@ extension FinishedWork {
                 rollout.from == rollout.next
                 ? "the change of the settings of \(name)"
                 : "the \(rollout.isDowngrade ? "downgrade" : "upgrade") of \(name) from \(rollout.from) to \(rollout.next)"
-            add("\(verb) \(work)\(place) (\(rollout.stopReason))", since: rollout.startTime, isDangerous: true)
+            add("\(verb) \(work)\(place) (\(rollout.stopReason))", since: start(of: rollout), isDangerous: true)
         } else if let kept, kept == trial?.settings, let before = trial?.formerSettings,
             new.plannedMembers.allSatisfy({ $0.settings == kept && $0.formerSettings == nil }),
             let sentence = sentence(from: before, to: kept)
         {
-            add(sentence, since: rollout.startTime)
+            add(sentence, since: start(of: rollout))
         }
+    }
+
+    /// A change that continues after a stop keeps its `startTime`, but its work begins again.
+    private func start(of rollout: ClusterRolloutStatus) -> Timestamp? {
+        [rollout.startTime, progressStart].compactMap(\.self).max()
     }
 
     /// Whether all members serve with a version, and none can still return to its former one.

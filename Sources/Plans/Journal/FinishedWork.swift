@@ -168,8 +168,10 @@ package struct FinishedWork {
 extension RecordedChange {
     /// Work of the controller on a record; without a start, it took no time.
     init<Object: Resource>(work sentence: String, on record: Object, since start: Timestamp?, until now: Timestamp) {
+        // A status has whole seconds. At the end of its second, the work follows the write that has caused it.
+        let begin: Timestamp = start.map { min($0.wholeSeconds + .milliseconds(999), now) } ?? now
         self.init(
-            .performed, kind: Object.kind.name, name: record.metadata.name, by: "", at: min(start ?? now, now),
+            .performed, kind: Object.kind.name, name: record.metadata.name, by: "", at: begin,
             effects: [Redaction.text(sentence)])
         if start != nil { end = now }
     }

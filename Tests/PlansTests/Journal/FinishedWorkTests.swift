@@ -119,7 +119,8 @@ struct FinishedWorkTests {
         var new = old
         new.status.phase = .completed
         var expected = RecordedChange(
-            .performed, kind: "EtcdMigration", name: "", by: "", at: Self.start, effects: ["cut over from a to b"])
+            .performed, kind: "EtcdMigration", name: "", by: "", at: Self.start + .milliseconds(999),
+            effects: ["cut over from a to b"])
         (expected.end, expected.isPlanned, expected.isDangerous) = (Self.now, true, true)
         let writes = FinishedWork.entries(of: new, since: old, at: Self.now)
         #expect(writes.map(\.subject.name) == ["a", "b"] && writes.allSatisfy { $0.entry == .change(expected) })

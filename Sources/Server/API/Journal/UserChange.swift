@@ -34,7 +34,7 @@ struct UserChange {
         return subjects.map { subject in
             let effects: [RecordEffect] = context?.effectsOnClusters[subject.name] ?? context?.effects ?? []
             let sentences: [String] =
-                effects.map(\.report) + requests.map(\.sentence) + [cause, remark].compactMap(\.self)
+                effects.map { $0.report(on: id.kind) } + requests.map(\.sentence) + [cause, remark].compactMap(\.self)
             var change: RecordedChange = RecordedChange(
                 shownAction, kind: id.kind.name, name: id.name, by: user, at: time, fields: fields,
                 effects: sentences.map(FieldDifference.withoutCredentials))
@@ -83,7 +83,7 @@ struct UserChange {
 
 extension RecordEffect {
     /// The sentence about a write that was made; what the controller still has to do is only asked for.
-    fileprivate var report: String {
+    fileprivate func report(on kind: Kind) -> String {
         let words: String =
             switch verb {
             case .changes: "changed"
@@ -99,6 +99,9 @@ extension RecordEffect {
             case .grants: "granted"
             case .revokes: "revoked"
             case .limits: "limited"
+            // A kind without a status has no controller.
+            case .adds where !kind.hasStatus: "added"
+            case .removes where !kind.hasStatus: "removed"
             case .creates, .upgrades, .downgrades, .restarts, .adds, .removes, .moves, .replaces, .starts, .stops,
                 .reverts, .restores, .gets:
                 "asked to \(verb.rawValue.dropLast())"
