@@ -12,11 +12,12 @@ struct PeriodWords {
         return "\(text.prefix(10)) \(text.dropFirst(11).prefix(8))"
     }
 
-    /// A duration in at most two units: `1m 30s`, `3d 4h`.
+    /// A duration in at most two units: `1m 30s`, `24h`, `3d 4h`.
     static func text(_ duration: Duration) -> String {
         let total: Int64 = max(0, duration.components.seconds)
+        let days: Int64 = total < 2 * 86400 ? 0 : total / 86400
         let parts: [(count: Int64, unit: String)] = [
-            (total / 86400, "d"), (total / 3600 % 24, "h"), (total / 60 % 60, "m"), (total % 60, "s"),
+            (days, "d"), (total / 3600 - days * 24, "h"), (total / 60 % 60, "m"), (total % 60, "s"),
         ]
         guard total > 0 else { return "under 1s" }
         return parts.drop { $0.count == 0 }.prefix(2).filter { $0.count > 0 }.map { "\($0.count)\($0.unit)" }
