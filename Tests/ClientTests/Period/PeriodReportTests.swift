@@ -154,6 +154,23 @@ struct PeriodReportTests {
         #expect(Self.report([journal]).entries.map(\.message) == expected)
     }
 
+    @Test("Only advice that was there from the start leaves the timeline")
+    func advice() {
+        var cluster = ClusterReport()
+        (cluster.namespace, cluster.name) = ("default", "a")
+        var defect = Finding("VersionDefective", .warning, "old", remedy: Remedy())
+        defect.check = "version"
+        cluster.findings = [ReportedFinding(defect)]
+        let incidents = [
+            Self.incident(.noBackup, .info, "no backup yet", 100, 104),
+            Self.incident("VersionDefective", .warning, "old", 130, nil),
+            Self.incident("BackupsEnded", .info, "suspended", 140, nil),
+        ]
+        let report = Self.report([Self.journal("a", incidents) { $0.firstTime = Self.at(100) }], present: [cluster])
+        #expect(report.entries.map(\.code) == ["BackupsEnded"])
+        #expect(report.notes.last?.contains("VersionDefective (a)") == true)
+    }
+
     @Test("The limit keeps the most severe entries, in the order of time")
     func limit() {
         let noise = (1...300).map { Self.incident(.slowProbe, .warning, "slow", $0 * 60, $0 * 60 + 5) }

@@ -15,6 +15,8 @@ public struct PeriodBuilder: Sendable {
     public static let mostEntries: Int = 200
     /// Advice that begins this soon after a cluster is first watched comes from its first checkup, and is no event.
     private static let firstCheckup: Duration = .seconds(600)
+    /// The same for information that needs no checkup.
+    private static let firstReport: Duration = .seconds(10)
 
     private let time: HistoryCoverage
     private let words: PeriodWords
@@ -53,7 +55,7 @@ public struct PeriodBuilder: Sendable {
             for incident in journal.incidents {
                 if extent != .full, isLastingAdvice(incident, of: journal) {
                     advice[incident.code, default: []].insert(PeriodWords.name(of: subject))
-                } else {
+                } else if extent == .full || !Self.isUsual(incident) {
                     incidents.append(incident)
                 }
             }
@@ -85,12 +87,19 @@ public struct PeriodBuilder: Sendable {
 
     private func isLastingAdvice(_ incident: Incident, of journal: ClusterJournal) -> Bool {
         guard incident.end == nil, incident.severity < .critical, incident.impact == .serving,
-            incident.plannedWork.isEmpty,
-            incident.start <= max(time.knownSince, (journal.firstTime ?? time.historyStart) + Self.firstCheckup)
+            incident.plannedWork.isEmpty
         else { return false }
+        let first: Timestamp = journal.firstTime ?? time.historyStart
         let findings: [ReportedFinding] = present[journal.subject]?.findings ?? []
-        return incident.severity == .info
-            || findings.contains { $0.finding.code == incident.code && !$0.finding.check.isEmpty }
+        if findings.contains(where: { $0.finding.code == incident.code && !$0.finding.check.isEmpty }) {
+            return incident.start <= max(time.knownSince, first + Self.firstCheckup)
+        }
+        return incident.severity == .info && incident.start <= max(time.knownSince, first + Self.firstReport)
+    }
+
+    /// Every new cluster waits for its first backup.
+    private static func isUsual(_ incident: Incident) -> Bool {
+        incident.code == .noBackup && incident.severity == .info && incident.end != nil
     }
 
     /// The indices of the items that the timeline shows, oldest first.

@@ -135,6 +135,8 @@ struct PeriodItem {
             ? change.effects.contains { $0.hasPrefix(verb) } : !change.effects.isEmpty
         let acts: [String] = (isSaid ? [] : ["\(verb) \(change.kind) \(change.name)"]) + change.effects
         entry.message = "\(actor) \(acts.listed)".inert
+        // A deletion removes every field.
+        guard isFull || change.action != .deleted else { return }
         let shown: ArraySlice<RecordedChange.ChangedField> = change.changedFields.prefix(isFull ? .max : mostDetails)
         let isCluster: Bool = change.kind == EtcdCluster.kind.name
         let record: String = isCluster || !isSaid ? "" : "\(change.kind) \(change.name), "
