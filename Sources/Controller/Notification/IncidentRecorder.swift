@@ -36,6 +36,8 @@ actor IncidentRecorder: Component {
     private var clusterCount: Int = 0
     private var lines: [IncidentTracker.Line] = []
     private var writes: [JournalWrite] = []
+    /// Whether an outage from before a gap may not have been observed again.
+    private var awaitsConfirmation: Bool = true
     private var isFailing: Bool = false
 
     init(store: RecordStore, problems: ProblemBoard, events: EventRecorder, logger: Logger) {
@@ -172,6 +174,7 @@ actor IncidentRecorder: Component {
         // A pass records its events before its status is stored, so the count is from before the pause.
         while await Self.pause(.milliseconds(last == nil ? 100 : 1000)) {
             guard isListed else { continue }
+            await confirmOutages()
             await judgeChanged()
             let pause: Duration = IncidentPace.pause(clusters: clusterCount, hasNews: count != seen)
             if last.map({ ContinuousClock.now - $0 >= pause }) ?? true {
@@ -182,6 +185,18 @@ actor IncidentRecorder: Component {
                 last = .now
             }
             count = events.changeCount
+        }
+    }
+
+    private func confirmOutages() async {
+        guard awaitsConfirmation else { return }
+        let names: [JournalSubject] = tracker.unconfirmed
+        awaitsConfirmation = !names.isEmpty
+        for name in names {
+            guard let cluster = try? await store.find(EtcdCluster.self, named: name.name, in: name.namespace) else {
+                continue
+            }
+            tracker.confirm(cluster, at: .now)
         }
     }
 
@@ -223,7 +238,10 @@ actor IncidentRecorder: Component {
     /// Notes that the controller runs, before anything is concluded from the time; returns the time.
     private func pulse() -> Timestamp {
         let now: Timestamp = .now
-        if let gap = watched.pulse(at: now) { tracker.note(gap: gap) }
+        if let gap = watched.pulse(at: now) {
+            tracker.note(gap: gap)
+            awaitsConfirmation = true
+        }
         return now
     }
 

@@ -44,11 +44,14 @@ package struct IncidentTracker: Sendable {
     private var subjects: [JournalSubject: Subject] = [:]
     /// When the present time of watching began.
     private var start: Timestamp
+    /// Until when earlier controllers have watched; they have recorded what began before.
+    private let lastWatched: Timestamp?
     private var news: News = News()
 
     /// Continues the open incidents of the journal, whose last watched time ends at `lastWatched`.
     package init(open: [JournalSubject: [Incident]], lastWatched: Timestamp?, at now: Timestamp) {
         start = now
+        self.lastWatched = lastWatched
         for (subject, incidents) in open {
             for stored in incidents {
                 let resumed: OpenIncident = OpenIncident(stored, of: subject, unwatchedSince: lastWatched ?? now)
@@ -118,6 +121,23 @@ package struct IncidentTracker: Sendable {
         }
     }
 
+    /// The clusters with an outage that was not observed since a gap.
+    package var unconfirmed: [JournalSubject] {
+        subjects.compactMap { name, subject in
+            subject.open.values.contains { $0.isOutage && $0.unwatchedSince != nil } ? name : nil
+        }
+    }
+
+    /// Takes a status that may not be written: an outage that continues after a gap is no news to the store.
+    package mutating func confirm(_ cluster: EtcdCluster, at now: Timestamp) {
+        guard let seen = cluster.status.observedTime, seen >= start.wholeSeconds else { return }
+        for outage in Outage.all(of: cluster, [], at: now) ?? [] {
+            let id: Problem.ID = Problem.ID(
+                namespace: cluster.metadata.namespace, cluster: cluster.metadata.name, code: outage.code)
+            subjects[id.subject]?.open[id]?.unwatchedSince = nil
+        }
+    }
+
     // MARK: Problems of the report
 
     /// Takes the problems of those clusters, and of the controller, for which `includes` is true.
@@ -161,9 +181,9 @@ package struct IncidentTracker: Sendable {
     private func mayRemain(_ id: Problem.ID, of fleet: FleetProblems, in subject: Subject) -> Bool {
         if id.code == .statusStale { return false }
         if id.cluster.isEmpty, subject.open[id]?.unwatchedSince != nil, fleet.time - start < Self.warmUp { return true }
-        // A cluster that has lost further members has not recovered.
-        let isWorse: Bool = subject.open.values.contains { $0.isOutage && !Outage.alarms.contains($0.incident.code) }
-        if id.code == .clusterDegraded, isWorse { return true }
+        // Many findings are made only for a cluster that serves.
+        let isSilent: Bool = subject.open.values.contains { $0.isOutage && !Outage.alarms.contains($0.incident.code) }
+        if isSilent, id.object.isEmpty { return true }
         let isOfReport: Bool = subject.open[id]?.problem.inspection.isEmpty == true && id.object.isEmpty
         return fleet.isUncertain(id) && !(isOfReport && fleet.standings[id.subject]?.isObservedAlone == true)
     }
@@ -205,9 +225,12 @@ package struct IncidentTracker: Sendable {
             subject.open[id] = open
             return
         }
-        let since: Timestamp = problem.finding.since ?? now
-        let open: OpenIncident = OpenIncident(
-            problem, impact: impact, start: min(max(since, subject.ends[id] ?? since), now), at: now)
+        let since: Timestamp = min(problem.finding.since ?? now, now)
+        var open: OpenIncident = OpenIncident(problem, impact: impact, start: since, at: now)
+        // The journal ignores a moment that it has already.
+        if !open.isMomentary, let earliest = subject.ends[id] ?? lastWatched, earliest > since {
+            open = OpenIncident(problem, impact: impact, start: min(earliest, now), at: now)
+        }
         subject.open[id] = open
         var incident: Incident = open.incident
         if open.isMomentary { incident.end = incident.start }

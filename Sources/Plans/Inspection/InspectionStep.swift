@@ -272,7 +272,7 @@ package enum InspectionStep: TimedStage {
 
     /// Records a new verdict as an event.
     ///
-    /// Members that start get none, until they have failed or taken too long.
+    /// Members that start get none, until they have failed or taken too long. A planned restart is no warning.
     private static func announce(since former: EtcdInspectionStatus, of cluster: EtcdCluster?, _ step: inout Change) {
         func isExcused(_ status: EtcdInspectionStatus) -> Bool {
             guard status.isStarting, let time = status.lastRunTime else { return false }
@@ -284,7 +284,10 @@ package enum InspectionStep: TimedStage {
         let isNew: Bool = status.verdict != former.lastVerdict || status.isStarting != former.isStarting
         guard !isExcused(status), isNew || isExcused(former) else { return }
         let reason: String = "Verdict\(status.verdict.rawValue)"
-        if status.verdict.severity == nil {
+        let isPlanned: Bool =
+            [.degraded, .unknown].contains(status.verdict) && status.findings.allSatisfy { $0.severity == .info }
+            && status.lastRunTime.flatMap { PlannedWork(on: cluster, at: $0) } != nil
+        if status.verdict.severity == nil || isPlanned {
             step.normal(reason, status.message)
         } else {
             let late: String = "the members have not started within \(longestStart.ageText)"

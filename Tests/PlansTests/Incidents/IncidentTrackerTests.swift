@@ -145,12 +145,30 @@ struct IncidentTrackerTests {
         let whole = Self.incidents(&continued)
         #expect(Self.spans(whole) == ["ClusterQuorumLost NoQuorum 10-110"])
 
+        var quiet = Self.fresh([stored], lastWatched: 20, at: 100)
+        quiet.confirm(Self.cluster(10, .quorumLost), at: Self.time(100))
+        #expect(quiet.unconfirmed == [Self.name])
+        quiet.confirm(Self.cluster(101, .quorumLost), at: Self.time(101))
+        quiet.observe(Self.cluster(110, .running), [], at: Self.time(110))
+        let unwritten = Self.incidents(&quiet)
+        #expect(Self.spans(unwritten) == ["ClusterQuorumLost NoQuorum 10-110"])
+
         var unseen = Self.fresh([stored], lastWatched: 20, at: 100)
         unseen.observe(Self.cluster(10, .quorumLost), [], at: Self.time(100))
         unseen.observe(Self.cluster(101, .running), [], at: Self.time(101))
         let cut = Self.incidents(&unseen)
         #expect(Self.spans(cut) == ["ClusterQuorumLost NoQuorum 10-20"])
         #expect(cut.last?.endedBy == "it ended while no controller watched")
+    }
+
+    @Test("A finding that is missing while the cluster has no quorum has not ended")
+    func silent() {
+        var tracker = Self.fresh()
+        tracker.take(Self.fleet(5, isDegraded: true) { $0.problems[0].id.code = .noBackup })
+        tracker.observe(Self.cluster(10, .quorumLost), [], at: Self.time(10))
+        tracker.take(Self.fleet(11, isDegraded: false))
+        let incidents = Self.incidents(&tracker)
+        #expect(incidents.map(\.end) == [nil, nil])
     }
 
     @Test("A repair is named only if it was seen during the incident")
