@@ -87,16 +87,16 @@ struct JournalEditor {
     }
 
     private func add(_ new: [PageEntry], in week: JournalWeek) throws(SQLiteError) {
-        var stored: WeekEntries = WeekEntries()
+        var (stored, firstFree): ([Int: [PageEntry]], Int) = ([:], 0)
         for (name, bytes) in try pages.pages(in: PageName.entries(of: subject, in: week)) {
             guard case .entries(_, let part) = name.place else { continue }
-            stored.parts[part] = try? PageEntry.entries(in: bytes)
+            stored[part] = try? PageEntry.entries(in: bytes)
             // An unreadable page stays, and shows that entries are missing.
-            if stored.parts[part] == nil { stored.firstFreePart = max(stored.firstFreePart, part + 1) }
+            if stored[part] == nil { firstFree = max(firstFree, part + 1) }
         }
-        var changed: WeekEntries = stored
+        var changed: WeekEntries = WeekEntries(parts: stored, firstFreePart: firstFree)
         for entry in new { changed.add(entry) }
-        for (part, entries) in changed.parts where entries != stored.parts[part] ?? [] {
+        for (part, entries) in changed.parts where entries != stored[part] ?? [] {
             try write(entries, to: PageName(subject, .entries(week, part: part)))
         }
     }

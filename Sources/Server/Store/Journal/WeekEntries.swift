@@ -3,7 +3,7 @@ internal import Model
 /// The ended incidents and the changes of a subject in one week, in parts that are each a small page.
 ///
 /// What repeats on one day folds into one entry.
-struct WeekEntries: Equatable {
+struct WeekEntries {
     /// How many alike entries of a day stay apart.
     private static let apart: (incidents: Int, changes: Int) = (5, 10)
     /// A longer incident is no flap.
@@ -12,30 +12,49 @@ struct WeekEntries: Equatable {
     static let partByteCount: Int = 4096
 
     /// The entries by the numbers of their parts; a part that has become empty stays.
-    var parts: [Int: [PageEntry]] = [:]
-    /// The lowest part that may take new entries; lower ones may be unreadable.
-    var firstFreePart: Int = 0
+    private(set) var parts: [Int: [PageEntry]]
+    /// The parts that may have entries of a topic, so that a large set does not compare each entry with all others.
+    private var places: [[String]: Set<Int>] = [:]
+    /// The part that takes new entries, and its size.
+    private var last: (part: Int, byteCount: Int)
+
+    /// Takes the readable parts; those before `firstFreePart` get no new entries.
+    init(parts: [Int: [PageEntry]] = [:], firstFreePart: Int = 0) {
+        let part: Int = max(firstFreePart, parts.keys.max() ?? 0)
+        self.parts = parts
+        last = (part, PageEntry.page(of: parts[part] ?? []).count)
+        for (part, entries) in parts {
+            for entry in entries { places[Self.topic(of: entry), default: []].insert(part) }
+        }
+    }
 
     var entries: [PageEntry] { parts.sorted { $0.key < $1.key }.flatMap(\.value) }
 
     /// Adds an entry, unless it is there already.
     mutating func add(_ new: PageEntry) {
-        let known: [PageEntry] = entries
+        let related: [Int] = places[Self.topic(of: new)]?.sorted() ?? []
+        let known: [PageEntry] = related.flatMap { parts[$0] ?? [] }
         guard !known.contains(where: { Self.covers($0, new) }) else { return }
-        let alike: [PageEntry] = known.filter { Self.isAlike($0, new) }
-        guard let folded = Self.folded(alike + [new]) else { return append(new) }
-        for (part, entries) in parts where entries.contains(where: { Self.isAlike($0, new) }) {
-            parts[part] = entries.filter { !Self.isAlike($0, new) }
-        }
+        guard let folded = Self.folded(known.filter { Self.isAlike($0, new) } + [new]) else { return append(new) }
+        for part in related { parts[part]?.removeAll { Self.isAlike($0, new) } }
+        last.byteCount = PageEntry.page(of: parts[last.part] ?? []).count
         append(folded)
     }
 
     private mutating func append(_ entry: PageEntry) {
-        var part: Int = max(firstFreePart, parts.keys.max() ?? 0)
-        if let last = parts[part], !last.isEmpty, PageEntry.page(of: last + [entry]).count > Self.partByteCount {
-            part += 1
+        let size: Int = entry.byteCount
+        if parts[last.part]?.isEmpty == false, last.byteCount + size > Self.partByteCount { last = (last.part + 1, 1) }
+        last.byteCount += size
+        parts[last.part, default: []].append(entry)
+        places[Self.topic(of: entry), default: []].insert(last.part)
+    }
+
+    /// What all entries have in common that can repeat or fold with each other.
+    private static func topic(of entry: PageEntry) -> [String] {
+        switch entry {
+        case .incident(let incident): [incident.code.rawValue, incident.source]
+        case .change(let change): [change.user, change.kind, change.name]
         }
-        parts[part, default: []].append(entry)
     }
 
     /// Whether a new entry only repeats a stored one.
