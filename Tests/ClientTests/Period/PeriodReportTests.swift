@@ -152,6 +152,7 @@ struct PeriodReportTests {
         }
         let expected = ["bob deleted EtcdCluster a and asked to stop it", "the controller stopped a"]
         #expect(Self.report([journal]).entries.map(\.message) == expected)
+        #expect(Self.report([journal]).entries.map(\.details) == [[], ["a repair"]])
     }
 
     @Test("Only advice that was there from the start leaves the timeline")

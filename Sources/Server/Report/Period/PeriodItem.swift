@@ -141,6 +141,7 @@ struct PeriodItem {
         let isCluster: Bool = change.kind == EtcdCluster.kind.name
         let record: String = isCluster || !isSaid ? "" : "\(change.kind) \(change.name), "
         entry.details = shown.map { (record + text(of: $0)).inert }
+        if change.user.isEmpty, !change.isPlanned { entry.details.append("a repair") }
         let others: Int = change.changedFields.count - shown.count + change.omittedFields
         if others > 0 { entry.details.append("and \(others.counted("more field"))") }
         guard let end = change.end else { return }
