@@ -14,6 +14,10 @@ struct Cures: Sendable {
     ]
     private static let ofData: Set<FindingCode> = [.alarmCorrupt, .hashesDiffer, .revisionsDiffer, .keyCountsDiffer]
     private static let ofSpace: Set<FindingCode> = [.alarmNoSpace, .quotaNearlyUsed]
+    /// The findings that the spec itself causes.
+    private static let ofSpec: Set<FindingCode> = [
+        "BackupsEnded", "Unprotected", .backupKeyNotCopied, .paused, .membersDownWhilePaused,
+    ]
     /// How long a deed may take to show in an observation; a later end can have another cause.
     private static let delay: Duration = .seconds(60)
     /// The same for a change of the spec, which is about many things.
@@ -61,7 +65,7 @@ struct Cures: Sendable {
             deeds = [space]
         } else {
             let isRecent: Bool = specTime.map { $0 > incident.start && end - $0 <= Self.specDelay } ?? false
-            return isRecent ? "the spec was changed" : ""
+            return isRecent && Self.ofSpec.contains(incident.code) ? "the spec was changed" : ""
         }
         return deeds.compactMap(\.self).first { $0.time >= incident.start && end - $0.time <= Self.delay }?.text ?? ""
     }

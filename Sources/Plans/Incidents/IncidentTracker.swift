@@ -33,6 +33,16 @@ package struct IncidentTracker: Sendable {
         /// When another problem or planned work last explained each problem.
         var hidden: [Problem.ID: Timestamp] = [:]
         var cures: Cures = Cures()
+        /// The last known leader.
+        var leader: String = ""
+        /// The member that stopped serving while it was the leader, until it serves again.
+        var lostLeader: String?
+
+        mutating func noteLeader(in status: EtcdClusterStatus) {
+            func isDown(_ name: String) -> Bool { status.members.contains { $0.name == name && $0.phase != .running } }
+            lostLeader = [lostLeader, leader].compactMap(\.self).first(where: isDown)
+            leader = status.leader.isEmpty ? leader : status.leader
+        }
     }
 
     /// How long after a gap old results are no problem, because the first observations are still to come.
@@ -90,6 +100,7 @@ package struct IncidentTracker: Sendable {
         var subject: Subject = subjects[name] ?? Subject()
         defer { subjects[name] = subject }
         subject.cures.note(cluster, at: now)
+        if cluster.status.members.count > 1 { subject.noteLeader(in: cluster.status) }
         let former: [Problem.ID] = subject.open.filter(\.value.isOutage).map(\.key)
         if cluster.status.phase.isAtRest {
             let reason: String = "the cluster was \(cluster.status.phase == .retired ? "retired" : "hibernated")"
@@ -215,9 +226,15 @@ package struct IncidentTracker: Sendable {
     // MARK: One incident
 
     private mutating func take(
-        _ problem: Problem, _ impact: Incident.Impact, in subject: inout Subject, at now: Timestamp
+        _ seen: Problem, _ impact: Incident.Impact, in subject: inout Subject, at now: Timestamp
     ) {
+        var problem: Problem = seen
         let id: Problem.ID = problem.id
+        if let leader = subject.lostLeader, problem.work == nil, problem.finding.members.contains(leader),
+            [.clusterDegraded, .clusterQuorumLost, .readsTimeOut].contains(id.code)
+        {
+            problem.finding.message += "; \(leader) was the leader"
+        }
         if var open = subject.open[id] {
             let before: Incident = open.incident
             if open.take(problem, at: now) { news.lines.append(Line(change: .changed, problem: open.problem)) }

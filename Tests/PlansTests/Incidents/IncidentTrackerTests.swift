@@ -171,6 +171,22 @@ struct IncidentTrackerTests {
         #expect(incidents.map(\.end) == [nil, nil])
     }
 
+    @Test("An incident says that its member was the leader", arguments: ["orders-1", "orders-2"])
+    func leader(former: String) {
+        func state(_ second: Int64, leader: String, isDown: Bool) -> EtcdCluster {
+            Self.cluster(second, isDown ? .degraded : .running) { status in
+                status.leader = leader
+                for index in 0..<3 { status.members[index].phase = isDown && index == 1 ? .unhealthy : .running }
+            }
+        }
+        var tracker = Self.fresh()
+        tracker.observe(state(0, leader: former, isDown: false), [], at: Self.time(0))
+        tracker.observe(state(10, leader: "orders-2", isDown: true), [], at: Self.time(10))
+        tracker.take(Self.fleet(11, isDegraded: true))
+        let messages = Self.incidents(&tracker).map(\.message)
+        #expect(messages == [former == "orders-1" ? "down; orders-1 was the leader" : "down"])
+    }
+
     @Test("A repair is named only if it was seen during the incident")
     func repaired() {
         var action = ClusterAction()

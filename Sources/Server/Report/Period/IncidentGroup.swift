@@ -4,6 +4,8 @@ import Model
 struct IncidentGroup {
     /// Inspections see one problem at different times, so a symptom can begin and end this much outside its cause.
     private static let tolerance: Duration = .seconds(45)
+    /// An outage has the times of its observations: one before or after its cause is an event of its own.
+    private static let outageTolerance: Duration = .seconds(2)
 
     let cause: Incident
     var symptoms: [Incident] = []
@@ -45,7 +47,8 @@ struct IncidentGroup {
             cause.impact.weight >= symptom.impact.weight,
             Symptoms.cause(of: symptom.finding, among: [cause.finding]) != nil
         else { return false }
-        let reach: [TimeSpan] = cause.occurrences(until: now).map { TimeSpan($0.start - tolerance, $0.end + tolerance) }
+        let slack: Duration = symptom.isOutage ? outageTolerance : tolerance
+        let reach: [TimeSpan] = cause.occurrences(until: now).map { TimeSpan($0.start - slack, $0.end + slack) }
             .joined
         return symptom.occurrences(until: now).allSatisfy { spell in
             reach.contains { $0.start <= spell.start && spell.end <= $0.end }
@@ -54,6 +57,8 @@ struct IncidentGroup {
 }
 
 extension Incident {
+    fileprivate var isOutage: Bool { impact != .serving || code == .clusterDegraded }
+
     var finding: Finding { Finding(code, severity, members: members, message, remedy: Remedy()) }
 }
 
