@@ -27,6 +27,17 @@ def step_stop(life, chance):
         life.trouble('stop', chance.choice([3, 10, 25, 55]), lambda: send(member['pid'], signal.SIGCONT))
 
 
+def step_stop_majority(life, chance):
+    """An outage that lasts for several probes, and ends without a repair."""
+    if life.migration or life.troubles or not (voters := life.voters()):
+        return
+    pids = [member['pid'] for member in chance.sample(voters, len(voters) // 2 + 1)]
+    life.log(f'  victims: {pids}')
+    for pid in pids:
+        send(pid, signal.SIGSTOP)
+    life.trouble('stop', chance.choice([30, 45]), lambda: [send(pid, signal.SIGCONT) for pid in pids])
+
+
 def step_block(life, chance):
     if 'block' not in life.troubles and (member := victim(life, chance)):
         sides = chance.choice([['client'], ['peer'], ['client', 'peer']])

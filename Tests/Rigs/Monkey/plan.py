@@ -12,7 +12,7 @@ MANIFESTS = {'defaults': 0.2}
 EVERYWHERE = {'field': 12, 'backup': 3, 'restore_time': 3, 'restore_keys': 3, 'operation': 7, 'new_key': 3,
               'short_lease': 2, 'kill': 7, 'stop': 5, 'block': 5, 'kill_controller': 9, 'power_cut': 2,
               'storage_fails': 5, 'storage_loses': 5, 'merge': 3, 'diverge': 5, 'write_keys': 3, 'raise_alarm': 1,
-              'apply_again': 6}
+              'apply_again': 6, 'stop_majority': 3}
 LOCAL = {'scale': 8, 'upgrade': 6, 'setting': 5, 'bad_setting': 2, 'switch_users': 4, 'revert': 5, 'migrate': 9,
          'hibernate': 3, 'delete': 3, 'wipe': 6, 'lose_majority': 4, 'kill_gateway': 2,
          'disable_users': 1.5, 'grant_role': 0.5, 'lift_freeze': 1, 'write_after_rollback': 1,

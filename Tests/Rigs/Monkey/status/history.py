@@ -30,8 +30,6 @@ def reads(url: str, certificates: str | None, user: str | None) -> bool | None:
     try:
         with Etcd(url, certificates, user, 2) as etcd:
             return bool(etcd.revision())
-    except (ssl.SSLError, Refused, FileNotFoundError):
-        return None
     except (TimeoutError, ConnectionRefusedError):
         return False
     except OSError:
