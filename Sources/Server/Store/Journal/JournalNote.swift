@@ -59,7 +59,7 @@ public struct JournalNote: Sendable {
         let written: [WrittenRecord] = changes.map { change in
             WrittenRecord(
                 id: change.record.id, before: change.previous?.document,
-                after: change.kind == .deleted ? nil : change.record.document)
+                after: change.kind == .deleted ? .none : change.record.document)
         }
         return writes + current.describe(written, now)
     }
