@@ -20,18 +20,19 @@ struct PeriodRouteTests {
             JournalWrite(.controller, .watched(TimeSpan(now - .seconds(7200), now))),
             JournalWrite(.controller, incident("of the controller")), JournalWrite(mine, incident("of mine")),
             JournalWrite(theirs, incident("of theirs")),
-            JournalWrite(mine, .change(RecordedChange(.changed, kind: "Secret", name: "hidden", by: "eve", at: start))),
+            JournalWrite(
+                mine, .change(RecordedChange(.changed, kind: "Secret", name: "hidden", by: "mallory", at: start))),
         ])
         func seen(_ query: String = "", token: String? = nil) async throws -> [String] {
             let path = "/report?since=1h" + query
             let answer =
                 if let token { try await api.call("GET", path, token: token) } else { try await api.call("GET", path) }
             #expect(answer.status == 200, "\(answer.message)")
-            return ["of the controller", "of mine", "of theirs", "eve"].filter { answer.json.json.contains($0) }
+            return ["of the controller", "of mine", "of theirs", "mallory"].filter { answer.json.json.contains($0) }
         }
-        #expect(try await seen() == ["of the controller", "of mine", "of theirs", "eve"])
+        #expect(try await seen() == ["of the controller", "of mine", "of theirs", "mallory"])
         #expect(try await seen("&namespace=removed") == ["of theirs"])
-        #expect(try await seen("&cluster=mine,theirs") == ["of mine", "of theirs", "eve"])
+        #expect(try await seen("&cluster=mine,theirs") == ["of mine", "of theirs", "mallory"])
         let kinds = ["etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations"]
         let token = try await api.makeToken(
             "t", user: "lars", namespaces: ["default"], rules: [RoleRule([.get, .list], on: kinds)])
