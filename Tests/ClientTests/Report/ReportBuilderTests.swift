@@ -310,6 +310,7 @@ struct ReportBuilderTests {
         let suspended = only {
             $0.spec.backup?.suspend = true
             $0.status.backup?.nextTime = F.ago(9000)
+            $0.status.backup?.recoverableTo = F.ago(301)
         }
         #expect(suspended.state == .ok && !suspended.backup.isScheduled)
     }
