@@ -29,6 +29,7 @@ struct JournalStoreTests {
         var cluster = EtcdCluster()
         cluster.metadata = ObjectMeta(name: "orders", namespace: namespace)
         cluster.metadata.labels = labels
+        cluster.spec.version = "3.4.23"
         return cluster
     }
 
