@@ -175,7 +175,7 @@ def check_leftovers(life):
     life.migration = None
     for kind in ('em', 'eg', 'ec'):
         for name in [item['metadata']['name'] for item in life.lab.all(kind) if not dig(item, 'spec.reverses')]:
-            if not life.lab.run('delete', kind, name, '--ignore-not-found', *['--unprotect'] * (kind == 'ec')):
+            if not life.lab.run('delete', kind, name, '--ignore-not-found', *['--unprotect'] * (kind != 'em')):
                 return life.complain('left', f'{kind}/{name} cannot be deleted')
     if life.imported:
         check_writes(life)
