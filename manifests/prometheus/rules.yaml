@@ -474,13 +474,14 @@ groups:
             {{- if eq $labels.code "MemberComplains" }} A member reports errors.{{ end }}
             {{- if eq $labels.code "MemberDataLost" }} The data of a node's member is missing or damaged.{{ end }}
             {{- if eq $labels.code "MemberEnds" }} The etcd of a node ends by itself; the finding quotes its last words.{{ end }}
+            {{- if eq $labels.code "MemberKeepsRestarting" }} A member has restarted three times or more without a plan, with less than an hour in between.{{ end }}
             {{- if eq $labels.code "MemberLags" }} A member is further behind than the limit.{{ end }}
             {{- if eq $labels.code "MemberListsDiffer" }} The members report different member lists.{{ end }}
             {{- if eq $labels.code "MemberNeverStarted" }} A member was added but has never started.{{ end }}
             {{- if eq $labels.code "MemberOfOtherCluster" }} A member is in another cluster than the members that list its address.{{ end }}
             {{- if eq $labels.code "MemberReadFails" }} A member cannot read its own database.{{ end }}
             {{- if eq $labels.code "MemberRemoved" }} A planned member is no longer in the member list of the cluster.{{ end }}
-            {{- if eq $labels.code "MemberRestarted" }} A member has restarted without a plan: information after one exit of a Local member, a warning if any keeps restarting.{{ end }}
+            {{- if eq $labels.code "MemberRestarted" }} A member ended unexpectedly a short time ago, and the controller restarted or replaced it.{{ end }}
             {{- if eq $labels.code "MemberSilent" }} A member accepts connections but does not answer.{{ end }}
             {{- if eq $labels.code "MemberStopped" }} The etcd of a node does not run or is suspended, and nothing is known that prevents its start.{{ end }}
             {{- if eq $labels.code "MemberUnreachable" }} No connection to a member.{{ end }}

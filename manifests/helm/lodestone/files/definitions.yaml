@@ -1069,6 +1069,7 @@ spec:
                           - raft: repeated changes of the leader, broken links between members, and writes that wait or fail. Limits: leaderChanges 4 (1 to 1000), pendingProposals 10 (1 to 1000000), failedProposals 5 (1 to 1000000).
                           - latency: slow disks, a slow network between members and busy CPUs; names the layer at fault. Limits: fsyncMilliseconds 128 (1 to 8192), commitMilliseconds 256 (1 to 8192), roundTripMilliseconds 50 (1 to 3276).
                           - requests: members that fail to answer requests, frequent password logins, and the prefixes that are written most. Limits: failedPercent 5 (1 to 100), writesPerSecond 1000 (1 to 10000000), watchMinutes 60 (0 to 10080), loginsPerMinute 200 (1 to 10000000).
+                          - watches: watchers that stay behind, and events that their clients do not read. Limits: slowWatchers 1000 (1 to 100000000), pendingEvents 100 (1 to 1000000000).
                           - certificates: certificates of members and clients that expire soon. Limits: warningDays 21 (0 to 3650), criticalDays 7 (0 to 3650), authorityDays 90 (0 to 3650).
                           - version: members with different versions, unsupported versions, and versions with a grave defect.
                           - configuration: dangerous flags of members, and different or very large quotas.
@@ -1082,6 +1083,28 @@ spec:
                           - metrics: members that answer but send no metrics, without which most checks cannot judge.
                     description: "Whether trouble is ahead: a catalogue of checks, such as quota, latency and certificates. Most findings open after two rounds and close after three without them. While the controller changes members, most checks rest, for an hour at most."
                 description: The inspections of the cluster, with their intervals and thresholds.
+              acceptedFindings:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    code:
+                      type: string
+                      description: The code of the finding, such as VersionDefective.
+                    reason:
+                      type: string
+                      description: Why the finding is accepted, for other users.
+                    until:
+                      type: string
+                      description: The last day, such as 2027-03-31, or the end as a time, such as "2027-03-31 18:00". Both are in UTC unless the time has a zone.
+                  required:
+                  - code
+                  - reason
+                  - until
+                x-kubernetes-list-type: map
+                x-kubernetes-list-map-keys:
+                - code
+                description: Findings that stay in the report, but do not count for the state, notifiers and alerts. Each counts again after its end, or if it gets worse than status.acceptedFindings. Repairs and guards ignore this.
               holdLimit:
                 type: string
                 example: 30s
@@ -1400,6 +1423,7 @@ spec:
                   - raft: repeated changes of the leader, broken links between members, and writes that wait or fail. Limits: leaderChanges 4 (1 to 1000), pendingProposals 10 (1 to 1000000), failedProposals 5 (1 to 1000000).
                   - latency: slow disks, a slow network between members and busy CPUs; names the layer at fault. Limits: fsyncMilliseconds 128 (1 to 8192), commitMilliseconds 256 (1 to 8192), roundTripMilliseconds 50 (1 to 3276).
                   - requests: members that fail to answer requests, frequent password logins, and the prefixes that are written most. Limits: failedPercent 5 (1 to 100), writesPerSecond 1000 (1 to 10000000), watchMinutes 60 (0 to 10080), loginsPerMinute 200 (1 to 10000000).
+                  - watches: watchers that stay behind, and events that their clients do not read. Limits: slowWatchers 1000 (1 to 100000000), pendingEvents 100 (1 to 1000000000).
                   - certificates: certificates of members and clients that expire soon. Limits: warningDays 21 (0 to 3650), criticalDays 7 (0 to 3650), authorityDays 90 (0 to 3650).
                   - version: members with different versions, unsupported versions, and versions with a grave defect.
                   - configuration: dangerous flags of members, and different or very large quotas.
