@@ -38,6 +38,14 @@ package struct IncidentTracker: Sendable {
         /// The member that stopped serving while it was the leader, until it serves again.
         var lostLeader: String?
 
+        /// Notes that an outage was observed after a gap; a cluster that was degraded before has not recovered then.
+        mutating func confirm(_ outage: Problem.ID) {
+            var degraded: Problem.ID = outage
+            degraded.code = .clusterDegraded
+            open[outage]?.unwatchedSince = nil
+            if !Outage.alarms.contains(outage.code) { open[degraded]?.unwatchedSince = nil }
+        }
+
         mutating func noteLeader(in status: EtcdClusterStatus) {
             func isDown(_ name: String) -> Bool { status.members.contains { $0.name == name && $0.phase != .running } }
             lostLeader = [lostLeader, leader].compactMap(\.self).first(where: isDown)
@@ -128,7 +136,7 @@ package struct IncidentTracker: Sendable {
                 outage.code, outage.severity, members: outage.members, outage.message, remedy: Remedy(), since: since)
             if subject.open[id]?.isOutage == false { end(id, in: &subject, at: turn, because: nil) }
             take(Problem(id: id, finding: finding, work: outage.work), outage.impact, in: &subject, at: now)
-            if seen >= start.wholeSeconds { subject.open[id]?.unwatchedSince = nil }
+            if seen >= start.wholeSeconds { subject.confirm(id) }
         }
     }
 
@@ -145,7 +153,7 @@ package struct IncidentTracker: Sendable {
         for outage in Outage.all(of: cluster, [], at: now) ?? [] {
             let id: Problem.ID = Problem.ID(
                 namespace: cluster.metadata.namespace, cluster: cluster.metadata.name, code: outage.code)
-            subjects[id.subject]?.open[id]?.unwatchedSince = nil
+            subjects[id.subject]?.confirm(id)
         }
     }
 
