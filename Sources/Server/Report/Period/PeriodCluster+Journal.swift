@@ -18,6 +18,8 @@ extension PeriodCluster {
         }
         let withoutWrites: Int64 = seconds(.noQuorum, .noWrites)
         secondsUnknown = unwatched.total.components.seconds + seconds(.noQuorum, .noWrites, .unknown) - withoutWrites
+        // Less than a second is not known either.
+        if !unwatched.isEmpty, unwatched.total == life.total { secondsUnknown = max(secondsUnknown, 1) }
         let lived: Int64 = life.total.components.seconds
         if secondsUnknown == 0 || secondsUnknown < lived {
             secondsWithoutQuorum = seconds(.noQuorum)
