@@ -1,8 +1,8 @@
-import Model
+package import Model
 
 extension FindingCode {
     /// A member ended unexpectedly a short time ago, and the controller restarted or replaced it.
-    static let memberRestarted: FindingCode = "MemberRestarted"
+    package static let memberRestarted: FindingCode = "MemberRestarted"
     /// A member has restarted three times or more without a plan, with less than an hour in between.
     static let memberKeepsRestarting: FindingCode = "MemberKeepsRestarting"
 }

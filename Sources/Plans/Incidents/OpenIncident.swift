@@ -1,10 +1,10 @@
+import Inspectors
 import Model
 
 /// An incident that has not ended, with what its last sighting showed.
 struct OpenIncident: Sendable {
     /// How long a problem may outlast the planned work that caused it.
     private static let aftermath: Duration = .seconds(15)
-    private static let restarted: FindingCode = "MemberRestarted"
 
     /// The incident with its worst state.
     private(set) var incident: Incident
@@ -45,12 +45,12 @@ struct OpenIncident: Sendable {
 
     /// Whether its finding reports a moment for some minutes; the incident ends when it begins.
     var isMomentary: Bool {
-        incident.code == Self.restarted && incident.severity == .info && incident.plannedWork.isEmpty
+        incident.code == .memberRestarted && incident.severity == .info && incident.plannedWork.isEmpty
     }
 
     /// Whether a sighting is another incident: a further single restart, or a series of restarts that begins or ends.
     func isFollowed(by seen: Problem) -> Bool {
-        guard incident.code == Self.restarted else { return false }
+        guard incident.code == .memberRestarted else { return false }
         return seen.finding.severity != problem.finding.severity
             || isMomentary && seen.finding.since != problem.finding.since
     }
