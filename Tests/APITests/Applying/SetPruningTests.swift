@@ -85,6 +85,27 @@ struct SetPruningTests {
         #expect(try await api.call("GET", "/api/v1/namespaces/b/secrets/own").status == 200)
     }
 
+    @Test(
+        "A migration and its source stay until the manifest of the destination names the storage of its backups",
+        arguments: ["move", "old"])
+    func destination(leaving: String) async throws {
+        let api = try await APIFixture()
+        let move: Value = [
+            "apiVersion": .string(EtcdMigration.kind.apiVersion), "kind": "EtcdMigration",
+            "metadata": ["name": "move", "namespace": "default", "labels": ["app": "shop"]],
+            "spec": ["sourceRef": ["name": "old"], "destinationRef": ["name": "new"]],
+        ]
+        let backup: Value = ["storage": ["path": "/vault"], "encryption": ["enabled": false]]
+        let (plain, whole) = (Shop.cluster("new"), Shop.cluster("new", ["spec": ["backup": backup]]))
+        let all: [Value] = [Shop.cluster("old"), move]
+        let rest: [Value] = all.filter { $0[path: "metadata", "name"]?.string != leaving }
+        #expect(try await api.pruneSet(all + [whole]).problems.isEmpty)
+        #expect(try await api.pruneSet(all + [plain]).changes == [])
+        #expect(try await api.pruneSet(rest + [plain]).lines == ["EtcdCluster default/new FieldValueRequired"])
+        let changes: [String] = try await api.pruneSet(rest + [whole]).changes
+        #expect(changes.count == 1 && changes.allSatisfy { $0.hasSuffix("/\(leaving) pruned") }, "\(changes)")
+    }
+
     @Test("A refused deletion, and a manifest without the labels, are mistakes of the set")
     func refused() async throws {
         let api = try await APIFixture { options in

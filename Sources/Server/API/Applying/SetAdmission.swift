@@ -96,7 +96,9 @@ struct SetAdmission: Sendable {
             }
         }
         let going: Set<String> = Set(pruned.compactMap { $0.document[path: "metadata", "uid"]?.string })
+        let storage: DestinationStorage = DestinationStorage(drafts, pruning: pruned)
         for draft in drafts {
+            mistakes.add(storage.problems(of: draft), draft.source)
             let owners: Set<String> = (draft.document ?? draft.current).map(Leftovers.owners) ?? []
             guard !owners.isEmpty, owners.isSubset(of: going) else { continue }
             let message: String =
