@@ -81,11 +81,11 @@ struct ScaleCommand: Command {
             guard let condition = cluster.status.conditions[.progressing],
                 condition.observedGeneration ?? 0 >= cluster.metadata.generation ?? 0
             else { return false }
-            if condition.status == .false, cluster.status.members.count == cluster.spec.size,
-                cluster.status.observedGeneration ?? 0 >= cluster.metadata.generation ?? 0
-            {
-                return true
-            }
+            let isCarriedOut: Bool = cluster.status.observedGeneration ?? 0 >= cluster.metadata.generation ?? 0
+            // A cluster waits for its wave only after all other work.
+            let hasEnded: Bool =
+                condition.status == .false && isCarriedOut || condition.reason == EtcdRollout.waitReason
+            if hasEnded, cluster.status.members.count == cluster.spec.size { return true }
             if seen.replace(with: condition.message) { try console.note("\(reference): \(condition.message)") }
             return false
         }

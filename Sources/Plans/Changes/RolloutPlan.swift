@@ -159,6 +159,8 @@ struct RolloutPlan {
         func needed(_ own: MemberSettings) -> MemberSettings {
             var settings: MemberSettings = own
             (settings.tls, settings.trust) = situation.encryption
+            // A member that was prepared for an interrupted upgrade must not write a snapshot after every entry for days.
+            settings.forcesRaftSnapshot = nil
             if situation.lacksRoom(own) { settings.quota = spec.quota }
             if running.contains(where: situation.lacksMemory) {
                 settings.resources?.memory = spec.resources?.memory

@@ -57,7 +57,7 @@ struct PoolUser {
         if status.restore.map({ $0.phase == .succeeded }) ?? true { serving = Set(voters.map(\.hostName)) }
         canRepair = voters.count > 2 && spec.repair == .automatic && status.conditions[.available]?.status == .true
         let isChanging =
-            status.action != nil || status.conditions[.progressing]?.status == .true
+            status.action != nil || status.conditions[.progressing]?.status == .true && !status.isAwaitingWave
             || status.conditions[.ready]?.observedGeneration != cluster.metadata.generation
         isSettled =
             !isChanging && status.conditions[.available]?.status == .true

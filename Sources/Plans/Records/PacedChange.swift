@@ -76,6 +76,16 @@ package struct PacedChange {
     }
 }
 
+extension EtcdClusterStatus {
+    /// Whether no member is being changed, and the rest of the spec waits for a wave, which can take days.
+    ///
+    /// Progressing is true meanwhile, and `rollout` stays open after work that could not wait, such as a higher quota.
+    var isAwaitingWave: Bool { conditions[.progressing]?.reason == EtcdRollout.waitReason }
+
+    /// The change of the members' settings that has not ended, unless it rests until a wave.
+    var activeRollout: ClusterRolloutStatus? { rollout?.completionTime == nil && !isAwaitingWave ? rollout : nil }
+}
+
 extension WaveCluster {
     /// Whether a standing rollout lets the members get `wantedSettings`.
     package var hasTurn: Bool { generation != nil }

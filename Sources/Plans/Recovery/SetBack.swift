@@ -57,7 +57,7 @@ package enum SetBack {
                 reason: "HostSilent",
                 description: "the machine \(host) does not answer, so its member cannot be stopped; start its agent")
         }
-        if cluster.status.action != nil || cluster.status.rollout.map({ $0.completionTime == nil }) == true {
+        if cluster.status.action != nil || cluster.status.activeRollout != nil {
             return ChangeRefusal(
                 reason: "ChangeRunning", description: "the members are being changed; try again when that has ended")
         }

@@ -8,13 +8,13 @@ import Model
 enum UserTiming {
     /// The versions that run together during an upgrade, the oldest first; empty if users may change.
     ///
-    /// Patch releases of one line store users alike, so an upgrade between them that has stopped delays nothing.
+    /// Patch releases of one line store users alike, so an upgrade between them that has stopped or rests delays nothing.
     static func mixedVersions(in status: EtcdClusterStatus) -> [EtcdVersion] {
         let planned = status.members.filter { !$0.peerURL.isEmpty }
         let texts = planned.flatMap { [$0.settings?.version, $0.formerSettings?.version, $0.version] }
         let versions = Set(texts.compactMap { $0.flatMap { EtcdVersion($0) } }).sorted()
         guard let oldest = versions.first, let newest = versions.last, oldest != newest else { return [] }
-        let isUnderWay = status.rollout.map { $0.completionTime == nil && $0.stopReason.isEmpty } ?? false
+        let isUnderWay = status.activeRollout?.stopReason.isEmpty ?? false
         return isUnderWay || oldest.line != newest.line ? versions : []
     }
 

@@ -55,6 +55,15 @@ struct SetBackTests {
         #expect(SetBack.refusal(of: Self.requested, facts)?.reason == reason)
     }
 
+    @Test("A change of the members is awaited, unless it rests until a wave", arguments: [false, true])
+    func change(rests: Bool) {
+        var cluster = Self.requested
+        cluster.status.rollout = ClusterRolloutStatus()
+        cluster.showProgress(rests ? EtcdRollout.waitReason : "Configuring", "", at: Self.now)
+        let facts = SetBack.Facts(present: Self.backup, migrations: [], silentHosts: [])
+        #expect(SetBack.refusal(of: cluster, facts)?.reason == (rests ? nil : "ChangeRunning"))
+    }
+
     @Test("A migration that follows the cluster is ended first", arguments: [MigrationPhase.preflight, .cancelled])
     func migration(phase: MigrationPhase) {
         var migration = EtcdMigration()

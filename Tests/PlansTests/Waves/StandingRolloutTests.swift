@@ -224,6 +224,33 @@ import Testing
         #expect(decision(size: 3 << 29) == .configure("m-1", grown, for: .settings))
     }
 
+    @Test("A member that was prepared for an upgrade stops writing raft snapshots while it waits")
+    func preparedMember() {
+        let situation = ClusterPlanTests.situation { situation in
+            (situation.spec.version, situation.awaitedWave) = ("3.5.30", "it waits")
+            situation.status.members[1].settings?.forcesRaftSnapshot = true
+        }
+        var plain = MemberSettings()
+        plain.version = "3.4.23"
+        #expect(ClusterPlan(situation: situation).next() == .configure("m-1", plain, for: .settings))
+    }
+
+    @Test("A half changed cluster that waits delays neither its users nor its pool", arguments: [false, true])
+    func halfChanged(waits: Bool) {
+        let now = Timestamp(secondsSinceEpoch: 1_800_000_000)
+        var cluster = EtcdCluster()
+        cluster.status = ClusterPlanTests.situation().status
+        cluster.status.phase = .running
+        cluster.status.members[1].settings?.version = "3.4.37"
+        cluster.status.rollout = ClusterRolloutStatus()
+        for type in [ConditionType.available, .ready] {
+            cluster.status.conditions.set(Condition(type, .true, reason: "", message: ""), at: now, generation: nil)
+        }
+        cluster.showProgress(waits ? EtcdRollout.waitReason : "Watching", "", at: now)
+        #expect(UserTiming.mixedVersions(in: cluster.status).isEmpty == waits)
+        #expect(PoolUser(cluster, of: "main").isSettled == waits)
+    }
+
     @Test("A rollout with a change leaves out the clusters that were applied with it, and warns of older ones")
     func besideManifests() {
         var bench = Bench()
