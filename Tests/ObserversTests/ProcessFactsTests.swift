@@ -45,6 +45,19 @@ struct ProcessFactsTests {
         }
     }
 
+    private static let reached = "etcd_server_proposals_applied_total 1.000001e+06\n"
+    static let gauges: [(String, UInt64?, String)] = [
+        (reached, 1_000_001, "learner"), (reached, 1_000_002, "read again"), (reached, nil, "read again"),
+        ("", 5, "read again"), (reached + "etcd_network_snapshot_receive_success{From=\"a1\"} 1\n", 5, "voter"),
+    ]
+
+    @Test("The gauge of a listed voter proves nothing during a replay or after a snapshot", arguments: gauges)
+    func gauge(lines: String, served: UInt64?, expected: String) {
+        let page = Array("etcd_server_is_learner 1\n\(lines)".utf8)
+        let (facts, isComplete) = ProcessFacts.facts(on: page, isListedAsVoter: true, servedAt: served)
+        #expect(facts.isLearner == (expected == "learner") && isComplete == (expected != "read again"))
+    }
+
     @Test("A checkup gives the probes a quota that they could not read, but only that of its own cluster")
     func fromCheckup() async throws {
         try await withRealEtcd(quota: 64 << 20) { etcd in

@@ -45,8 +45,9 @@ final class ProcessFacts: Sendable {
     private static let retry: Duration = .seconds(60)
     private static let learner: MetricSeries = MetricSeries("etcd_server_is_learner")
     private static let snapshots: MetricSeries = MetricSeries("etcd_network_snapshot_receive_success")
+    private static let applied: MetricSeries = MetricSeries("etcd_server_proposals_applied_total")
     private static let reader: MetricsReader = MetricsReader(
-        MetricSelection([.quota, MemberGauges.startTime, learner, snapshots]))
+        MetricSelection([.quota, MemberGauges.startTime, learner, snapshots, applied]))
 
     private let finder: MemberFinder
     private let state: Mutex<State> = Mutex(State())
@@ -122,13 +123,26 @@ final class ProcessFacts: Sendable {
             entry.due = entry.lastProbe + retry
             return
         }
-        entry.facts = facts(in: reader.read(bytes))
-        entry.due = needsQuota ? entry.lastProbe + lifetime : nil
-        // A member that does not serve may not have applied its promotion yet.
-        entry.isComplete = !entry.facts.isLearner || member.isLearner || member.isServing
-        guard !entry.isComplete else { return }
-        entry.facts.isLearner = false
-        entry.due = entry.lastProbe + retry
+        let served: UInt64? = member.isServing ? member.status.answer?.answer.raftAppliedIndex : nil
+        let (seen, isComplete): (Facts, Bool) = facts(on: bytes, isListedAsVoter: !member.isLearner, servedAt: served)
+        entry.facts = seen
+        entry.isComplete = isComplete
+        entry.due = !isComplete ? entry.lastProbe + retry : needsQuota ? entry.lastProbe + lifetime : nil
+    }
+
+    /// The facts of a page, and whether it shows all of them.
+    ///
+    /// The gauge of a voter is 1 until it has applied its promotion, and again while a start replays its log. So the gauge
+    /// counts only if the page has reached `index`: the applied raft index of the member, if it has just served.
+    static func facts(
+        on page: [UInt8], isListedAsVoter: Bool, servedAt index: UInt64?
+    ) -> (facts: Facts, isComplete: Bool) {
+        let reading: MetricReading = reader.read(page)
+        var seen: Facts = facts(in: reading)
+        guard seen.isLearner, isListedAsVoter else { return (seen, true) }
+        if let index, let reached = reading[applied], reached >= Double(index) { return (seen, true) }
+        seen.isLearner = false
+        return (seen, false)
     }
 
     private static func facts(in reading: MetricReading) -> Facts {
