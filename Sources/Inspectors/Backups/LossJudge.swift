@@ -86,7 +86,10 @@ struct LossJudge {
     private var copies: [Kept] {
         cluster.backupCopies.compactMap { copy in
             let map: RestoreMapStatus? = cluster.status.backup?.maps.first { $0.role == .copy && $0.copy == copy.name }
-            guard [.copied, .behind].contains(copy.state(at: now)), copy.incarnation == cluster.acceptedIncarnation,
+            // The state Behind would hide that a copy is damaged, or that its last check is too old.
+            var content: BackupCopyStatus = copy
+            content.behindTime = nil
+            guard content.state(at: now) == .copied, copy.incarnation == cluster.acceptedIncarnation,
                 map?.failures ?? 0 == 0
             else { return nil }
             if let gap = map?.openGap, gap.cause.isHarm {

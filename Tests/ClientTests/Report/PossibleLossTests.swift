@@ -30,6 +30,18 @@ struct PossibleLossTests {
                 cluster.status.backup?.log = ChangeLogStatus()
                 cluster.status.backup?.log?.revision = 10230
                 cluster.status.backup?.recoverableTo = F.ago(4)
+            case "copy":
+                var (policy, copy) = (BackupCopy(), BackupCopyStatus())
+                (policy.name, copy.name, copy.lastBackup, copy.revision) = ("far", "far", "first", 10000)
+                (copy.recoverableTo, copy.checkedTime) = (F.ago(400), F.ago(60))
+                cluster.spec.backup?.copies = [policy]
+                cluster.status.backup?.copies = [copy]
+            case "behind": cluster.status.backup?.copies[0].behindTime = F.ago(7000)
+            case "damaged": cluster.status.backup?.copies[0].damaged = ["first": "its checksum differs"]
+            case "unchecked": cluster.status.backup?.copies[0].checkedTime = F.ago(20_000)
+            case "former": cluster.status.backup?.copies[0].incarnation = "former"
+            case "foreign": migrations[0].status.sourceClusterID = "other"
+            case "different": migrations[0].status.proof?.verdict = .different
             case "back":
                 cluster.status.history = ClusterHistoryStatus()
                 cluster.status.history?.lowerRevision = 10234
@@ -74,6 +86,20 @@ struct PossibleLossTests {
         ])
     func loss(situation: String, expected: String) {
         #expect(Self.report(situation).loss.text(at: F.now) == expected)
+    }
+
+    @Test(
+        "A copy or a standby counts only if it is known to have this cluster's data",
+        arguments: [
+            ("copy", "Backup"), ("unshared copy", "Copy"), ("unshared copy behind", "Copy"),
+            ("unshared copy damaged", ""), ("unshared copy behind damaged", ""), ("unshared copy unchecked", ""),
+            ("unshared copy behind unchecked", ""), ("unshared copy former", ""), ("unshared copy standby", "Standby"),
+            ("unshared standby foreign", ""), ("unshared standby different", ""),
+        ])
+    func places(situation: String, source: String) {
+        let loss = Self.report(situation).loss
+        #expect((loss.source?.rawValue ?? "") == source)
+        #expect(loss.extent == (source.isEmpty ? .unknown : .recent))
     }
 
     @Test(
