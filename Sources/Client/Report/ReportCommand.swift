@@ -247,23 +247,37 @@ struct ReportCommand: Command {
         let rollouts: [EtcdRollout] = try await reader.visible(in: namespace)
         // These findings concern the machine of the controller, so only a report on the whole fleet shows them.
         let findings = isWholeFleet ? try await client.findings() : []
-        // A user who may not read them still gets the report on a part.
-        let ofController: [Finding] = isWholeFleet ? findings : (try? await client.findings()) ?? []
         if !self.clusters.isEmpty {
             if let missing = self.clusters.first(where: { name in !clusters.contains { $0.metadata.name == name } }) {
                 throw CommandFailure("there is no cluster \"\(missing)\"; see \"lodestone get ec -A\"")
             }
             clusters = clusters.filter { self.clusters.contains($0.metadata.name) }
-            return FleetRecords(
+            let named: FleetRecords = FleetRecords(
                 clusters: clusters, inspections: inspections, backups: backups,
                 migrations: FleetRecords.between(clusters, migrations), gateways: gateways, findings: findings
-            ).with(rollouts).with(partlyUnknown: reader.partlyUnknown).with(storeTroubleAmong: ofController)
+            ).with(rollouts).with(partlyUnknown: reader.partlyUnknown)
+            return await addingStoreTrouble(to: named, client)
         }
         var fleet: FleetRecords = FleetRecords.ofFleet(
             clusters: clusters, inspections: inspections, backups: backups, migrations: migrations, gateways: gateways,
             findings: findings
-        ).with(rollouts).with(partlyUnknown: reader.partlyUnknown).with(storeTroubleAmong: ofController)
-        if isWholeFleet { fleet.selfBackup = try await client.selfBackup() }
+        ).with(rollouts).with(partlyUnknown: reader.partlyUnknown)
+        guard isWholeFleet else { return await addingStoreTrouble(to: fleet, client) }
+        fleet.selfBackup = try await client.selfBackup()
         return fleet
+    }
+
+    /// A part of the fleet is not OK while the controller cannot store, also for a user who may not read its findings.
+    private func addingStoreTrouble(to part: FleetRecords, _ client: APIClient) async -> FleetRecords {
+        if let findings = try? await client.findings() { return part.with(storeTroubleAmong: findings) }
+        let parameters: [(String, String)] = [
+            ("namespace", connection.namespace ?? ""), ("cluster", clusters.count == 1 ? clusters[0] : ""),
+            ("detail", "brief"),
+        ]
+        var decoding: Decoding = .ignoringUnknownFields
+        guard let answer = try? await client.json("GET", "/report", parameters),
+            let report = StatusReport.decode(answer, &decoding)
+        else { return part }
+        return part.with(storeTroubleIn: report)
     }
 }

@@ -16,6 +16,8 @@ public struct FleetRecords: Sendable {
     /// Findings about the controller and its machine.
     public var findings: [Finding]
     /// The controller's finding that keeps it from storing records; a report on a part of the fleet has it too.
+    ///
+    /// It is `StatusNotStored` if the reader may not see that finding.
     public var storeTrouble: FindingCode?
     /// Nil for a part of the fleet.
     public var selfBackup: SelfBackupReport?
@@ -74,6 +76,14 @@ public struct FleetRecords: Sendable {
         return all
     }
 
+    /// Takes the trouble from the controller's own report, which needs no right to the findings about the controller.
+    public func with(storeTroubleIn report: StatusReport) -> FleetRecords {
+        var all: FleetRecords = self
+        let codes: [FindingCode] = report.clusters.flatMap(\.findings).map(\.finding.code)
+        if codes.contains(.statusNotStored) { all.storeTrouble = .statusNotStored }
+        return all
+    }
+
     private static func storeTrouble(among findings: [Finding]) -> FindingCode? {
         findings.map(\.code).first(where: \.stopsStoring)
     }
@@ -87,11 +97,12 @@ public struct FleetRecords: Sendable {
     /// A cluster that the controller can neither repair nor back up is not OK.
     private func markUnstored(_ cluster: inout ClusterReport, because cause: FindingCode) {
         guard cluster.state == .ok else { return }
+        let name: String = cause == .statusNotStored ? "the finding about the controller" : cause.rawValue
         var unstored: ReportedFinding = ReportedFinding(
             Finding(
                 .statusNotStored, .warning,
                 "the controller cannot store its records, so it cannot repair or back up this cluster",
-                remedy: "Run `lodestone report` as an administrator, and follow the remedy of \(cause.rawValue)."))
+                remedy: "Run `lodestone report` as an administrator, and follow the remedy of \(name)."))
         if findings.contains(where: { $0.code == cause }) { unstored.cause = cause }
         cluster.findings.insert(unstored, at: 0)
         cluster.state = .attention

@@ -118,5 +118,10 @@ struct AcceptanceTests {
         )
         .with(storeTroubleAmong: [Finding(.recordsFull, .critical, "full", remedy: "Free space.")]).report(at: F.now)
         #expect(report.clusters[0].state == .attention && report.summary.warningFindings == 1)
+        // A user who may not read the controller's findings learns it from the controller's report.
+        let part = FleetRecords(
+            clusters: [F.cluster()], inspections: [F.inspection(.health), F.inspection(.consistency)])
+        #expect(part.with(storeTroubleIn: report).report(at: F.now).clusters[0].state == .attention)
+        #expect(part.with(storeTroubleIn: part.report(at: F.now)).report(at: F.now).clusters[0].state == .ok)
     }
 }
