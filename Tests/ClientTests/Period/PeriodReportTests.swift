@@ -87,8 +87,8 @@ struct PeriodReportTests {
                                                                         spec.backup.suspend: from false to true
 
                 CLUSTER   WORST STATE   NO QUORUM   NO WRITES   UNKNOWN   WORST EXPOSURE   BACKUPS            TRIAL RESTORES
-                orders    Critical      1m 30s      1m 30s      none      2h 5m            5 made, 1 missed   none
-                carts     Attention     none        none        none      Unknown          none               none
+                orders    Critical      1m 30s      1m 30s      none      2h 5m            5 made, 1 missed   0 made, 0 missed
+                carts     Attention     none        none        none      Unknown          0 made, 0 missed   0 made, 0 missed
                 """)
     }
 
@@ -153,6 +153,31 @@ struct PeriodReportTests {
         let expected = ["bob deleted EtcdCluster a and asked to stop it", "the controller stopped a"]
         #expect(Self.report([journal]).entries.map(\.message) == expected)
         #expect(Self.report([journal]).entries.map(\.details) == [[], ["a repair"]])
+    }
+
+    @Test(
+        "A planned incident within the controller's work has its own entry only if it cost clients something",
+        arguments: [
+            (104, 107, .serving, 1), (104, 107, .noQuorum, 2), (104, 107, .noWrites, 2), (104, 107, .unknown, 2),
+            (90, 104, .serving, 2), (104, 200, .serving, 2),
+        ] as [(Int, Int, Incident.Impact, Int)])
+    func plannedWork(from: Int, to: Int, impact: Incident.Impact, entries: Int) {
+        var work = RecordedChange(.performed, kind: "EtcdCluster", name: "a", by: "", at: Self.at(100))
+        (work.end, work.isPlanned) = (Self.at(105), true)
+        let incident = Self.incident(.clusterDegraded, .info, "a-0 restarts", from, to, impact) {
+            $0.plannedWork = "the restart"
+        }
+        let journal = Self.journal("a", [incident]) { $0.changes = [work] }
+        #expect(Self.report([journal]).entries.count == entries && Self.report([journal], .full).entries.count == 2)
+    }
+
+    @Test("A backup that was not due differs from one that is not scheduled, and a short exposure is a bound")
+    func quietFigures() {
+        var cluster = ClusterReport()
+        (cluster.namespace, cluster.name, cluster.backup.isScheduled) = ("default", "a", true)
+        let journal = Self.journal("a") { $0.tally.worstExposure = .zero }
+        let cells = Self.report([journal], present: [cluster]).clusters[0].cells
+        #expect(Array(cells.suffix(3)) == ["under 1m; Unknown now", "0 made, 0 missed", "not scheduled"])
     }
 
     @Test("Only advice that was there from the start leaves the timeline")

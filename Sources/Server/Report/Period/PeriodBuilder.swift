@@ -18,6 +18,9 @@ public struct PeriodBuilder: Sendable {
     /// The same for information that needs no checkup.
     private static let firstReport: Duration = .seconds(10)
 
+    /// The probes see the end of a planned disturbance this much later than the controller ends its work.
+    private static let probeDelay: Duration = .seconds(15)
+
     private let time: HistoryCoverage
     private let words: PeriodWords
     private let extent: Extent
@@ -51,26 +54,25 @@ public struct PeriodBuilder: Sendable {
         var states: Set<ReportState> = time.gaps.isEmpty ? [] : [.unknown]
         for journal in journals where journal.removalTime ?? time.period.end >= time.period.start {
             let subject: JournalSubject = journal.subject
+            let changes: [RecordedChange] = journal.changes.filter { isVisible($0, subject) }
             var incidents: [Incident] = []
             for incident in journal.incidents {
                 if extent != .full, isLastingAdvice(incident, of: journal) {
                     advice[incident.code, default: []].insert(PeriodWords.name(of: subject))
-                } else if extent == .full || !Self.isUsual(incident) {
+                } else if extent == .full || !Self.isUsual(incident) && !Self.repeats(incident, workAmong: changes) {
                     incidents.append(incident)
                 }
             }
             let groups: [IncidentGroup] =
                 extent == .full
                 ? incidents.map { IncidentGroup(cause: $0) } : IncidentGroup.grouping(incidents, until: time.period.end)
-            items += journal.changes.filter { isVisible($0, subject) }.map {
-                .init(subject: subject, content: .change($0))
-            }
+            items += changes.map { PeriodItem(subject: subject, content: .change($0)) }
             items += groups.map { PeriodItem(subject: subject, content: .incident($0)) }
             // A record can refer to a cluster that never existed.
             if subject.name.isEmpty || journal.uid.isEmpty && present[subject] == nil {
                 states.insert(ReportState(worstOf: journal.incidents, isPartlyUnknown: false))
             } else {
-                report.clusters.append(PeriodCluster(journal, loss: present[subject]?.loss, time))
+                report.clusters.append(PeriodCluster(journal, present: present[subject], time))
             }
         }
         states.formUnion(report.clusters.map(\.state))
@@ -100,6 +102,18 @@ public struct PeriodBuilder: Sendable {
     /// Every new cluster waits for its first backup.
     private static func isUsual(_ incident: Incident) -> Bool {
         incident.code == .noBackup && incident.severity == .info && incident.end != nil
+    }
+
+    /// Whether a planned incident cost clients nothing, and lies within the entry of the controller's work.
+    private static func repeats(_ incident: Incident, workAmong changes: [RecordedChange]) -> Bool {
+        guard !incident.plannedWork.isEmpty, incident.severity == .info, incident.impact == .serving,
+            let end = incident.end
+        else { return false }
+        return changes.contains { work in
+            // The end of a folded change is only the time of its last repetition.
+            guard work.user.isEmpty, work.count == 1, let workEnd = work.end else { return false }
+            return work.time.wholeSeconds <= incident.start && end <= workEnd + probeDelay
+        }
     }
 
     /// The indices of the items that the timeline shows, oldest first.

@@ -3,9 +3,10 @@ import Model
 extension PeriodCluster {
     /// Creates the figures of a cluster.
     ///
-    /// `loss` is its present exposure, which the history gets only from time to time; nil for a deleted cluster.
-    init(_ journal: ClusterJournal, loss: PossibleLoss?, _ time: HistoryCoverage) {
+    /// `present` has its exposure, which the history gets only from time to time; nil for a deleted cluster.
+    init(_ journal: ClusterJournal, present: ClusterReport?, _ time: HistoryCoverage) {
         self.init()
+        let loss: PossibleLoss? = present?.loss
         namespace = journal.subject.namespace
         name = journal.subject.name
         isDeleted = journal.removalTime != nil
@@ -39,7 +40,8 @@ extension PeriodCluster {
         cells = [
             text(ofOutage: secondsWithoutQuorum), text(ofOutage: secondsWithoutWrites),
             secondsUnknown == 0 ? "none" : PeriodWords.text(.seconds(secondsUnknown)), exposureText(now: loss),
-            text(of: backups), text(of: trialRestores),
+            text(of: backups, isScheduled: present?.backup.isScheduled),
+            text(of: trialRestores, isScheduled: present.map { $0.drill?.isScheduled ?? false }),
         ]
     }
 
@@ -60,20 +62,24 @@ extension PeriodCluster {
         return seconds == 0 ? nothing : PeriodWords.text(.seconds(seconds))
     }
 
-    private func text(of runs: Runs?) -> String {
+    private func text(of runs: Runs?, isScheduled: Bool?) -> String {
         guard let runs else { return "Unknown" }
         let counts: [(count: Int, word: String)] = [
             (runs.made, "made"), (runs.failed, "failed"), (runs.missed, "missed"),
         ]
         let parts: [String] = counts.filter { $0.count > 0 }.map { "\($0.count) \($0.word)" }
-        return parts.isEmpty ? nothing : parts.joined(separator: ", ")
+        guard parts.isEmpty else { return parts.joined(separator: ", ") }
+        if isScheduled == false { return "not scheduled" }
+        return secondsUnknown > 0 ? nothing : "0 made, 0 missed"
     }
 
     private func exposureText(now loss: PossibleLoss?) -> String {
         guard let seconds = worstExposureSeconds else {
             return wasWithoutBackup ? "all data" : loss?.extent == .notServing ? "no clients" : "Unknown"
         }
-        let text: String = seconds == 0 ? nothing : PeriodWords.text(.seconds(seconds))
+        // The history does not get every peak that is shorter than a minute.
+        let short: String = secondsUnknown > 0 ? "under 1m seen" : "under 1m"
+        let text: String = seconds < 60 ? short : PeriodWords.text(.seconds(seconds))
         if wasWithoutBackup { return "all data; \(text) with a backup" }
         return loss?.extent == .unknown ? "\(text); Unknown now" : text
     }
