@@ -60,6 +60,8 @@ struct EncryptedBackupTests {
             try await fixture.apply(second)
             try await fixture.succeed("backup", "verify", name)
 
+            #expect(try await fixture.placesThatShow("k1", of: "backup-keys") == [])
+
             try await fixture.succeed("delete", "secret", "backup-keys", "--unprotect")
             let refused = try await fixture.lodestone("backup", "sealed", "--name", "keyless")
             #expect(refused.status == 1 && refused.errors.contains("does not exist in namespace"), "\(refused)")

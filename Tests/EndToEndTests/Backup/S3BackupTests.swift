@@ -64,6 +64,7 @@ struct S3BackupTests {
                     try await fixture.succeed("get", "eb", "-o", "yaml") + fixture.succeed("get", "ec", "-o", "yaml")
                     + fixture.succeed("report") + fixture.lastWords
                 #expect(!shown.contains(server.user.secretAccessKey))
+                #expect(try await fixture.placesThatShow("secretAccessKey", of: "keys") == [])
             }
         }
     }

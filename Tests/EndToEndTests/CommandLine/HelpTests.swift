@@ -25,6 +25,13 @@ struct HelpTests {
         #expect(parts[1].contains("controller witness") && !words.contains("witness"))
     }
 
+    @Test("By default, the controller and its members listen only on loopback")
+    func loopback() async throws {
+        let text = try await help(["controller", "--help"]).split { $0.isWhitespace }.joined(separator: " ")
+        #expect(text.contains("of the API (default: 127.0.0.1:7420"), "\(text)")
+        #expect(text.contains("the others reach (default: 127.0.0.1)"), "\(text)")
+    }
+
     @Test(
         "The commands that change a data directory follow the common grammar",
         arguments: ["host join", "secrets-key rotate", "secrets-key prune", "store move", "controller restore"])

@@ -106,6 +106,10 @@ struct EncryptedClusterTests {
             _ = try await Self.cluster("has users", fixture) { $0.status.conditions["UsersReady"]?.status == .true }
             try await fixture.waitForCluster("orders")
 
+            for (key, name) in [("password", "orders-root"), ("password", "orders-app"), ("tls.key", "orders-client")] {
+                #expect(try await fixture.placesThatShow(key, of: name) == [], "\(name)")
+            }
+
             // Off again: first the users, then TLS.
             try await fixture.apply(Self.manifest("", Self.tls))
             _ = try await Self.cluster("has no users", fixture) { $0.status.conditions["UsersReady"] == nil }

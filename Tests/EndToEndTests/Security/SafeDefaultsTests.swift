@@ -29,6 +29,9 @@ struct SafeDefaultsTests {
             let manifest = ControllerFixture.manifest("orders", size: 1)
             #expect(try await lab.apply(manifest).status == 0)
             #expect(try await refusesStrangers(try await lab.waitForCluster("orders")))
+            let arguments = lab.members.compactMap { readTextFile("/proc/\($0)/cmdline") }.joined()
+            let hosts = arguments.matches(of: #/https?://([^:/]+):/#).map { String($0.1) }
+            #expect(Set(hosts) == ["127.0.0.1"], "\(arguments)")
             #expect(try await etcdctl(lab, "orders", "put a kept").status == 0)
             try await lab.wait(for: EtcdCluster.self, "orders", until: "has stored the write") {
                 $0.status.backup?.log?.revision ?? 0 >= 2 && $0.status.backup?.lastSuccessTime != nil
