@@ -95,10 +95,12 @@ struct ApplyEndpoint: Sendable {
     /// The folder that the records of a set note; nil if it does not prune.
     ///
     /// Only records that the user may write pass their ID on, or the user could join a record to any other folder.
+    /// Records of several folders get a new ID, because one of these folders may continue with its own.
     private static func folder(of drafts: [ManifestDraft], _ merge: ManifestMerge) -> AppliedFields.Folder? {
         guard !merge.request.prune.isEmpty else { return nil }
         let noted: [RecordID: String] = merge.request.folderIDs(in: drafts).filter { merge.mayWrite($0.key) }
-        let id: String? = FolderPruning.ids(in: noted, of: drafts.map(\.id)).min()
+        let ids: Set<String> = FolderPruning.ids(in: noted, of: drafts.map(\.id))
+        let id: String? = ids.count == 1 ? ids.first : nil
         return AppliedFields.Folder(selector: merge.request.selector, id: id ?? UUID().uuidString.lowercased())
     }
 

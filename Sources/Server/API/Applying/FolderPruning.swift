@@ -4,7 +4,8 @@ import Store
 /// Decides which records have left a folder.
 ///
 /// Several folders can have the same selector in different namespaces. So each apply that prunes notes the ID of its
-/// folder in its records, and the next one learns the ID from the records that are still in the folder.
+/// folder in its records, and the next one learns the ID from the records that are still in the folder. Several IDs
+/// prove nothing, because records may have come from a folder that still exists.
 struct FolderPruning {
     /// A record that an apply with this selector and manager has written, and that has no manifest now.
     struct Candidate {
@@ -69,7 +70,7 @@ struct FolderPruning {
         let id: RecordID = candidate.id
         if id.kind.isNamespaced, isBesideItsKind(candidate) { return .left }
         if let folder = candidate.folder {
-            if folders.contains(folder) { return .left }
+            if folders.contains(folder) { return folders.count == 1 ? .left : .unknown }
             return isNew && namespaces.contains(id.namespace) ? .unknown : .ofAnotherFolder
         }
         guard id.kind.isNamespaced else {
