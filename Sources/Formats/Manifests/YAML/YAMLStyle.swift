@@ -14,13 +14,21 @@ enum YAMLStyle {
     private static let oldLineEnds: Set<Unicode.Scalar> = ["\u{85}", "\u{2028}", "\u{2029}"]
 
     init(for text: String) {
-        if text.unicodeScalars.contains(where: Self.oldLineEnds.contains) {
+        if Self.isLongWord(text) {
+            self = .plain
+        } else if text.unicodeScalars.contains(where: Self.oldLineEnds.contains) {
             self = .quoted
         } else if text.utf8.contains(UInt8(ascii: "\n")) {
             self = .block
         } else {
             self = Self.isAmbiguous(text) ? .quoted : .plain
         }
+    }
+
+    /// Whether the text has only letters, and more than a keyword; most names of fields do, and need no slow search.
+    private static func isLongWord(_ text: String) -> Bool {
+        let small: ClosedRange<UInt8> = UInt8(ascii: "a")...UInt8(ascii: "z")
+        return text.utf8.count > 5 && text.utf8.allSatisfy { small.contains($0 | 0x20) }
     }
 
     /// Whether the text looks like another type or like syntax; for the latter libyaml would choose single quotes.
