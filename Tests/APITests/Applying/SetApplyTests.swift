@@ -62,6 +62,27 @@ struct SetApplyTests {
         #expect(metadata.isApplied)
     }
 
+    @Test(
+        "A kept protection is named if the former manifest had it, or if it is no default", arguments: [false, true])
+    func kept(isServerSide: Bool) async throws {
+        let api = try await APIFixture()
+        func named(_ more: Value = [:]) async throws -> [String] {
+            let plan = try await api.applySet([Shop.cluster("orders", more)]) { $0.isServerSide = isServerSide }
+            #expect(plan.problems.isEmpty)
+            return plan.records.flatMap(\.kept).map(\.path.description)
+        }
+        #expect(try await named() == [])
+        #expect(try await named() == [])
+        #expect(try await named(["spec": ["tls": ["automatic": true]]]) == [])
+        #expect(try await named() == ["spec.tls"])
+        #expect(try await named() == [])
+        _ = try await api.call(
+            "PATCH", Self.orders, ["spec": ["backup": ["retention": ["weekly": 4]]]],
+            type: "application/merge-patch+json")
+        #expect(try await named() == ["spec.backup"])
+        #expect(try await named() == ["spec.backup"])
+    }
+
     @Test("A record of release 1.3 is unchanged by its manifest, counts as applied then, and loses a label later")
     func released() async throws {
         let api = try await APIFixture()

@@ -42,7 +42,7 @@ struct SafeDefaultsTests {
                 let again = try await lab.lodestone(command, "-f", lab.file("orders.yaml"))
                 #expect(again.status == 0 && !again.output.contains("configured"), "\(again)")
                 #expect(
-                    again.errors.contains("orders keeps spec.tls")
+                    again.errors.contains("orders keeps spec.backup") && !again.errors.contains("spec.tls")
                         && again.errors.contains("spec.backup.enabled: false"))
             }
             try await lab.succeed("restore", "copy", "--source-cluster", "orders", "--latest", "--size", "1")

@@ -52,7 +52,29 @@ struct ManifestMerge: Sendable {
         } else {
             return try await creation(of: manifest, source, by: ObjectMeta.applyManager)
         }
+        draft.kept = Self.notable(in: draft, of: manifest)
         return draft
+    }
+
+    /// The kept fields that the former manifest named, or to which this one would give another value in a new record.
+    private static func notable(in draft: ManifestDraft, of manifest: Value) -> [ResolvedRecord.KeptField] {
+        let kind: RegisteredKind = draft.source.target.kind
+        guard !draft.kept.isEmpty,
+            let fresh = try? kind.normalised(kind.resolved(manifest, replacing: .none).document)
+        else { return draft.kept }
+        return draft.kept.filter { field in
+            var names: [String] = []
+            var kept: Value? = draft.document ?? draft.current
+            var usual: Value? = .some(fresh)
+            // An element of a list is compared with its whole list.
+            for step in field.path.steps {
+                guard case .member(let name) = step else { break }
+                names.append(name)
+                kept = kept?[name]
+                usual = usual?[name]
+            }
+            return kept != usual || draft.applied.hasNamed(names)
+        }
     }
 
     private func creation(

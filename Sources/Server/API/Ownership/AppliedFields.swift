@@ -39,6 +39,13 @@ struct AppliedFields: Sendable {
         return Folder(selector: names[0], id: names[1])
     }
 
+    /// Whether the last applied manifest names the field with these names from the root of the record.
+    func hasNamed(_ names: [String]) -> Bool {
+        var fields: FieldSet = note
+        for name in names { fields = fields[.member(name)] }
+        return !fields.isEmpty
+    }
+
     /// Whether both have the same owners, whenever they wrote.
     func hasOwners(of other: AppliedFields) -> Bool {
         owners.entries.mapValues(\.fields) == other.owners.entries.mapValues(\.fields)
