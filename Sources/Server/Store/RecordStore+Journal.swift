@@ -29,14 +29,20 @@ extension RecordStore {
         try await journalReader.openIncidents()
     }
 
-    /// Returns the end of the last time in which a controller watched.
+    /// Returns the end of the last time in which a controller watched; times of a clock that was ahead are ignored.
     public func lastWatched() async throws(StoreError) -> Timestamp? {
-        try await journalReader.watchedTimes().last?.end
+        let now: Timestamp = writer.now()
+        let watched: [TimeSpan] = try await journalReader.watchedTimes()
+        return watched.last { $0.start <= now }.map { min($0.end, now) }
     }
 
     /// Removes what has expired, and cuts the largest histories if all together exceed their limit.
     public func tidyJournal() async throws(StoreError) {
-        let (subjects, share): ([JournalSubject], Int) = try await journalReader.untidy(options.journalLimits)
-        try await JournalWriter(writer: writer, term: term).tidy(subjects, limit: share)
+        let present: JournalReader = journalReader
+        let watched: [TimeSpan] = try await present.watchedTimes()
+        let time: Timestamp = JournalWeek.expiryTime(at: present.now, watched: watched)
+        let (subjects, share): ([JournalSubject], Int) = try await JournalReader(reader: reader, now: time)
+            .untidy(options.journalLimits)
+        try await JournalWriter(writer: writer, term: term).tidy(subjects, limit: share, expiringAt: time)
     }
 }

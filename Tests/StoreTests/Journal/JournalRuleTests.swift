@@ -176,4 +176,12 @@ struct JournalRuleTests {
         #expect(page.spans.count == 1024 && Set(page.spans).isSubset(of: spans) && page.spans.last == spans.last)
         #expect(WatchedPage(page: page.page) == page)
     }
+
+    @Test("A damaged spell lasts no longer than its time")
+    func damagedSpell() throws {
+        var incident = Case.incident(0, 90)
+        incident.spells = [.init(TimeSpan(Case.at(0), Case.at(90)), count: 3, duration: .seconds(Int64.max))]
+        let read = try PageEntry.entries(in: PageEntry.page(of: [.incident(incident)]))
+        #expect(incidents(added(read)).time(in: Case.always) == .seconds(90))
+    }
 }

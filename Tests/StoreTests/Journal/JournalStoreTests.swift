@@ -183,4 +183,38 @@ struct JournalStoreTests {
         #expect(journals.map { $0.changes.map(\.action) } == Array(repeating: [.created, .deleted], count: 200))
         await store.close()
     }
+
+    @Test("A clock that is ahead removes nothing within a day, and its times do not count afterwards")
+    func wrongClock() async throws {
+        let store = try await scratch.0.open(now: { clock.now })
+        func watch(for seconds: Int) async throws {
+            let start = clock.now
+            clock.advance(by: .seconds(seconds))
+            try await store.record([JournalWrite(.controller, .watched(TimeSpan(start, clock.now)))])
+        }
+        try await store.record(writes([.change(Case.change(0))]))
+        try await watch(for: 60)
+        let last = clock.now
+        clock.advance(by: .seconds(200 * 86400))
+        try await watch(for: 60)
+        try await store.tidyJournal()
+        #expect(try await store.journal(during: Case.always, of: orders).changes.count == 1)
+        clock.advance(by: .seconds(-200 * 86400))
+        #expect(try await store.lastWatched() == last)
+        clock.advance(by: .seconds(200 * 86400))
+        try await watch(for: 86400)
+        try await store.tidyJournal()
+        #expect(try await store.journal(during: Case.always, of: orders).changes.isEmpty)
+        await store.close()
+    }
+
+    @Test("The cluster of a trial restore leaves nothing behind")
+    func drill() async throws {
+        let store = try await scratch.0.open(now: { clock.now })
+        let copy = try await store.create(cluster(labels: [EtcdCluster.drillKey: "true"]))
+        try await store.delete(RecordID(of: copy))
+        try await store.tidyJournal()
+        #expect(try await store.journals(during: Case.always).journals.isEmpty)
+        await store.close()
+    }
 }

@@ -121,12 +121,12 @@ struct JournalEditor {
 
     // MARK: Removing
 
-    /// Removes what has expired, and cuts the rest if it exceeds a limit; open incidents stay.
-    mutating func tidy(limit: Int) throws(SQLiteError) {
+    /// Removes what has expired at a time, if one is given, and cuts the rest to a limit; open incidents stay.
+    mutating func tidy(limit: Int, expiringAt time: Timestamp?) throws(SQLiteError) {
         var kept: [JournalPages.Page] = []
         let watched: [JournalPages.Page] = subject == .controller ? try pages.pages(in: PageName.watched) : []
         for page in try pages.pages(in: PageName.weeks(of: subject)) + watched {
-            if page.name.week?.hasExpired(at: transaction.now) == true {
+            if let time, page.name.week?.hasExpired(at: time) == true {
                 try transaction.write(nil, to: page.name)
             } else {
                 kept.append(page)

@@ -15,6 +15,17 @@ struct JournalWeek: Sendable, Hashable {
 
 extension JournalWeek {
     init(of time: Timestamp) { number = max(0, time.secondsSinceEpoch) / Self.seconds }
+
+    /// The time by which weeks expire.
+    ///
+    /// A clock that has jumped ahead must not remove the history. So an unwatched time of more than a week counts only
+    /// a day after its end.
+    static func expiryTime(at now: Timestamp, watched: [TimeSpan]) -> Timestamp {
+        guard let first = watched.first?.start else { return now }
+        let (week, day): (Duration, Duration) = (.seconds(Self.seconds), .seconds(86400))
+        let gaps: [TimeSpan] = watched.gaps(in: TimeSpan(first, now))
+        return gaps.first { $0.duration > week && now < $0.end + day }?.start ?? now
+    }
 }
 
 /// The name of a page of the journal.

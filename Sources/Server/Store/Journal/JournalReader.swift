@@ -66,8 +66,11 @@ struct JournalReader {
             }
         }
         for (name, bytes) in try await pages(in: PageName.heads(in: nil)) where sizes[name.subject] == nil {
-            guard let removal = JournalHead(page: bytes, at: now).removalTime else { continue }
-            if JournalWeek(of: removal).hasExpired(at: now) { due.insert(name.subject) }
+            let head: JournalHead = JournalHead(page: bytes, at: now)
+            guard let removal = head.removalTime else { continue }
+            // Each trial restore has a cluster with a new name, and every report reads all heads.
+            let isDrill: Bool = head.labels[EtcdCluster.drillKey] == "true"
+            if isDrill || JournalWeek(of: removal).hasExpired(at: now) { due.insert(name.subject) }
         }
         let share: Int = limits.share(among: Array(sizes.values), reserved: reserved)
         return (Array(due.union(sizes.filter { $0.value > share }.keys)), share)

@@ -15,13 +15,13 @@ struct JournalWriter {
         }
     }
 
-    /// Expires the entries of some subjects, and cuts each to a limit.
-    func tidy(_ subjects: [JournalSubject], limit: Int) async throws(StoreError) {
+    /// Cuts some subjects to a limit, and removes what has expired at a time, if one is given.
+    func tidy(_ subjects: [JournalSubject], limit: Int, expiringAt time: Timestamp? = nil) async throws(StoreError) {
         try await inParts(subjects, longest: 32) { (part, transaction) throws(StoreError) in
             try transaction.translating { () throws(SQLiteError) in
                 for subject in part {
                     var editor: JournalEditor = try JournalEditor(subject, in: transaction)
-                    try editor.tidy(limit: limit)
+                    try editor.tidy(limit: limit, expiringAt: time)
                 }
             }
         }

@@ -116,7 +116,8 @@ extension Incident {
                     last &+= try list.number()
                     let span: TimeSpan = TimeSpan(seconds: last, length: try list.number())
                     let count: Int = Int(Int32(clamping: try list.number()))
-                    spells.append(Spell(span, count: count, duration: .seconds(try list.number())))
+                    let duration: Duration = .seconds(try list.number())
+                    spells.append(Spell(span, count: count, duration: min(max(.zero, duration), span.duration)))
                 }
             default: break
             }
