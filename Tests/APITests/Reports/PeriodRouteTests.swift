@@ -45,4 +45,31 @@ struct PeriodRouteTests {
             #expect(try await api.call("GET", "/report?since=\(query)", token: token).status == status, "\(query)")
         }
     }
+
+    @Test("A tenant does not see what happened in an earlier namespace of the same name")
+    func formerNamespace() async throws {
+        let api = try await APIFixture()
+        let past = Timestamp.now.wholeSeconds - .seconds(600)
+        let gone = JournalSubject(namespace: "shop", name: "gone")
+        let again = JournalSubject(namespace: "shop", name: "db")
+        let former = Incident(.slowProbe, .warning, "of the former", start: past, end: past + .seconds(9))
+        let change = RecordedChange(.changed, kind: "EtcdCluster", name: "db", by: "mallory", at: past)
+        try await api.store.record([
+            JournalWrite(gone, .incident(former)), JournalWrite(gone, .removal(at: past + .seconds(9))),
+            JournalWrite(again, .incident(former)), JournalWrite(again, .change(change)),
+        ])
+        try await api.store.create(Namespace(name: "shop"))
+        try await api.store.record([
+            JournalWrite(again, .incident(Incident(.memberSilent, .warning, "of the present", start: .now)))
+        ])
+        let kinds = ["etcdclusters", "etcdinspections", "etcdbackups", "etcdmigrations"]
+        let token = try await api.makeToken(
+            "t", user: "lars", namespaces: ["shop"], rules: [RoleRule([.get, .list], on: kinds)])
+        let (path, texts) = ("/report?since=1h&namespace=shop", ["of the former", "mallory", "of the present"])
+        let whole = try await api.call("GET", path).json.json
+        let own = try await api.call("GET", path, token: token).json.json
+        #expect(texts.filter { whole.contains($0) } == texts)
+        #expect(texts.filter { own.contains($0) } == ["of the present"])
+        #expect(try await api.call("GET", path + "&cluster=gone", token: token).status == 404)
+    }
 }

@@ -45,8 +45,14 @@ struct PeriodEndpoint: Sendable {
         let clusters: [ClusterReport] = try await answering { () async throws(StoreError) in
             try await reports.report(chosen).clusters
         }.filter { selection.has(JournalSubject(namespace: $0.namespace, name: $0.name), labels: $0.labels) }
-        let excerpt: JournalExcerpt = selection.visiblePart(
+        var excerpt: JournalExcerpt = selection.visiblePart(
             of: try await answering { () async throws(StoreError) in try await history.value.get() }, besides: clusters)
+        if present.access.refusal(of: AccessAttributes(.list, EtcdCluster.kind), to: requester) != nil {
+            let all: [ClusterJournal] = excerpt.journals
+            excerpt.journals = try await answering { () async throws(StoreError) in
+                try await withoutFormerNamespaces(all, during: period)
+            }
+        }
         let known: Set<String> = Set(clusters.map(\.name) + excerpt.journals.map(\.subject.name))
         if let missing = selection.names.subtracting(known).min() {
             throw APIStatus(.notFound, "there is no cluster \"\(missing.inert)\", and the history knows none")
@@ -58,6 +64,28 @@ struct PeriodEndpoint: Sendable {
             readsAll[key] = isAllowed
             return isAllowed || mayGet(change.kind, change.name, in: subject.namespace, requester)
         }
+    }
+
+    /// Leaves out what happened in an earlier namespace of the same name, which another tenant may have had.
+    private func withoutFormerNamespaces(
+        _ journals: [ClusterJournal], during period: TimeSpan
+    ) async throws(StoreError) -> [ClusterJournal] {
+        var own: [ClusterJournal] = []
+        for var journal in journals {
+            let name: String = journal.subject.namespace
+            // The namespace `default` is never deleted.
+            if !name.isEmpty, name != "default", let namespace = try await store.find(Namespace.self, named: name),
+                let created = namespace.metadata.creationTimestamp, let first = journal.firstTime, first < created
+            {
+                if let removal = journal.removalTime, removal <= created { continue }
+                if created >= period.start.wholeSeconds {
+                    journal = try await store.journal(during: TimeSpan(created, period.end), of: journal.subject)
+                    journal.begin(at: created)
+                }
+            }
+            own.append(journal)
+        }
+        return own
     }
 
     private func mayGet(_ kindName: String, _ name: String, in namespace: String, _ requester: Requester) -> Bool {
@@ -77,5 +105,19 @@ struct PeriodEndpoint: Sendable {
             throw APIStatus(.badRequest, "since: \(start) is not in the past; the controller's clock shows \(now)")
         }
         return TimeSpan(start, now)
+    }
+}
+
+extension ClusterJournal {
+    /// Removes the entries from before a whole second; of the changes within that second, only creations are new.
+    fileprivate mutating func begin(at start: Timestamp) {
+        changes.removeAll { $0.time < start || $0.time.wholeSeconds == start && $0.action != .created }
+        incidents.removeAll { incident in incident.end.map { $0 <= start } ?? false }
+        for index in incidents.indices where !incidents[index].spells.isEmpty {
+            incidents[index].spells.removeAll { $0.end <= start }
+            incidents[index].start = incidents[index].spells.first?.start ?? start
+        }
+        let creation: RecordedChange? = changes.first { $0.action == .created && $0.kind == EtcdCluster.kind.name }
+        firstTime = creation?.time.wholeSeconds ?? start
     }
 }
