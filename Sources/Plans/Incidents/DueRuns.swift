@@ -24,9 +24,14 @@ struct DueRuns: Sendable {
         line = schedule.cron.flatMap { try? CronLine($0) }
         guard let first = following(last), let second = following(first) else { return }
         grace = min(max((second - first) / 2, .seconds(30)), .seconds(3600)) + schedule.jitter
-        if first + grace > counted {
-            next = first
-        } else if let interval = schedule.interval {
+        next = first
+        skip(until: counted)
+    }
+
+    /// Passes over the runs that were missed until a time.
+    private mutating func skip(until counted: Timestamp) {
+        guard let first = next, first + grace <= counted else { return }
+        if let interval = schedule.interval {
             next = first + interval * (Int((counted - grace - first) / interval) + 1)
         } else {
             next = following(counted - grace)
@@ -36,6 +41,8 @@ struct DueRuns: Sendable {
     /// The runs that were missed since the last call; those within an hour are counted at the first one's due time.
     mutating func takeMissed(at now: Timestamp) -> [(time: Timestamp, count: Int)] {
         var missed: [(time: Timestamp, count: Int)] = []
+        // A clock can jump by years.
+        skip(until: now - JournalExcerpt.retention)
         while let first = next, first + grace <= now {
             let limit: Timestamp = min(now - grace, first + .seconds(3599))
             var count: Int = 0

@@ -1,3 +1,4 @@
+import Inspectors
 package import Model
 
 /// Finds the beginning, the worst state and the end of each problem, for the journal and the controller's log.
@@ -59,6 +60,9 @@ package struct IncidentTracker: Sendable {
         .statusStale, .inspectionStale, .gatewayUnknown, .storageNotChecked,
     ]
 
+    /// The end of an accepted incident whose problem remains; the log shows only the new beginning.
+    private static let lapse: String = "it counts again"
+
     private var subjects: [JournalSubject: Subject] = [:]
     /// When the present time of watching began.
     private var start: Timestamp
@@ -73,7 +77,13 @@ package struct IncidentTracker: Sendable {
         for (subject, incidents) in open {
             for stored in incidents {
                 let resumed: OpenIncident = OpenIncident(stored, of: subject, unwatchedSince: lastWatched ?? now)
-                subjects[subject, default: Subject()].open[resumed.problem.id] = resumed
+                let id: Problem.ID = resumed.problem.id
+                // If the end of an earlier incident could not be stored, nothing else would close it.
+                if var earlier = subjects[subject]?.open[id]?.incident {
+                    earlier.end = max(earlier.start, stored.start)
+                    write(earlier, of: id)
+                }
+                subjects[subject, default: Subject()].open[id] = resumed
             }
         }
     }
@@ -164,7 +174,7 @@ package struct IncidentTracker: Sendable {
         let count: Int = news.lines.count
         let problems: [JournalSubject: [Problem]] = Dictionary(grouping: fleet.problems, by: \.id.subject)
         let explained: [JournalSubject: [Problem.ID]] = Dictionary(grouping: fleet.explained, by: \.subject)
-        let accepted: Set<Problem.ID> = Set(fleet.accepted.map(\.id))
+        let accepted: [Problem.ID: Problem] = Dictionary(fleet.accepted.map { ($0.id, $0) }) { first, _ in first }
         let withOpen: [JournalSubject] = subjects.compactMap { $0.value.open.isEmpty ? nil : $0.key }
         for name in Set(withOpen).union(problems.keys).union(explained.keys) where includes(name) {
             var subject: Subject = subjects[name] ?? Subject()
@@ -180,8 +190,8 @@ package struct IncidentTracker: Sendable {
             for (id, open) in subject.open where !open.isOutage && !remaining.contains(id) {
                 if let reason = fleet.inventory?.closure(of: NotifierAlert(open.problem, at: fleet.time)) {
                     end(id, in: &subject, at: fleet.time, because: reason)
-                } else if accepted.contains(id) {
-                    end(id, in: &subject, at: fleet.time, because: "it was accepted")
+                } else if let problem = accepted[id] {
+                    accept(problem, in: &subject, at: fleet.time)
                 } else if !mayRemain(id, of: fleet, in: subject) {
                     end(id, in: &subject, at: fleet.time, because: nil)
                 }
@@ -189,11 +199,33 @@ package struct IncidentTracker: Sendable {
             subjects[name] = subject
         }
         // A problem that counts again begins after its acceptance.
-        for id in accepted where includes(id.subject) { subjects[id.subject, default: Subject()].ends[id] = fleet.time }
+        for id in accepted.keys where includes(id.subject) {
+            subjects[id.subject, default: Subject()].ends[id] = fleet.time
+        }
         news.lines[count...].sort { left, right in
             (right.problem.finding.severity, left.problem.id.cluster)
                 < (left.problem.finding.severity, right.problem.id.cluster)
         }
+    }
+
+    /// Continues the incident of an accepted problem as information, because the problem still exists.
+    private mutating func accept(_ problem: Problem, in subject: inout Subject, at now: Timestamp) {
+        let id: Problem.ID = problem.id
+        subject.open[id]?.unwatchedSince = nil
+        guard let open = subject.open[id] else { return }
+        // As information, a restart is only a moment.
+        guard id.code != .memberRestarted else { return end(id, in: &subject, at: now, because: "it was accepted") }
+        if open.incident.severity > .info {
+            end(id, in: &subject, at: now, because: "it was accepted")
+            var rest: Problem = problem
+            rest.finding.severity = .info
+            rest.finding.message = "accepted, but not resolved: \(problem.finding.message)"
+            rest.inspection = open.problem.inspection
+            let lasting: OpenIncident = OpenIncident(rest, impact: .serving, start: now, at: now)
+            subject.open[id] = lasting
+            write(lasting.incident, of: id)
+        }
+        subject.open[id]?.isAccepted = true
     }
 
     /// Whether a problem that the report lacks may still exist.
@@ -214,6 +246,7 @@ package struct IncidentTracker: Sendable {
         guard !problem.finding.isUnconfirmed, subject.open[id]?.isOutage != true else { return }
         // Inspections run at different times, so a symptom is often still listed after the end of its cause.
         if problem.work == nil, let run = problem.runTime, let hidden = subject.hidden[id], run <= hidden { return }
+        if subject.open[id]?.isAccepted == true { end(id, in: &subject, at: fleet.time, because: Self.lapse) }
         if subject.open[id] == nil {
             if Self.ofOldResults.contains(id.code), fleet.time - start < Self.warmUp { return }
             // An alarm alone makes a cluster degraded.
@@ -222,6 +255,12 @@ package struct IncidentTracker: Sendable {
         }
         if id.code == .statusStale {
             problem.finding.since = max(fleet.standings[id.subject]?.observedTime ?? start, start)
+        }
+        // The finding waits some intervals, but the log has stored nothing since its last changes.
+        if id.code == .logBehind, let loss = fleet.standings[id.subject]?.loss, loss.source == .changeLog,
+            let kept = loss.keptUntil
+        {
+            problem.finding.since = min(kept, reported.finding.since ?? kept)
         }
         if subject.open[id]?.isFollowed(by: problem) == true {
             end(id, in: &subject, at: fleet.time, because: nil)
@@ -267,7 +306,9 @@ package struct IncidentTracker: Sendable {
     private mutating func end(_ id: Problem.ID, in subject: inout Subject, at time: Timestamp, because reason: String?)
     {
         guard let open = subject.open.removeValue(forKey: id) else { return }
-        news.lines.append(Line(change: reason.map(Change.closed) ?? .ended, problem: open.problem))
+        if reason != Self.lapse {
+            news.lines.append(Line(change: reason.map(Change.closed) ?? .ended, problem: open.problem))
+        }
         guard !open.isMomentary, reason != FleetInventory.deletion else { return }
         var incident: Incident = open.incident
         incident.end = max(incident.start, min(time, open.unwatchedSince ?? time).wholeSeconds)
@@ -280,7 +321,10 @@ package struct IncidentTracker: Sendable {
     }
 
     private mutating func write(_ incident: Incident, of id: Problem.ID) {
-        news.writes.append(JournalWrite(id.subject, .incident(incident)))
+        var stored: Incident = incident
+        // A message can quote a URL or a line of etcd's log, and the history outlives both.
+        stored.message = Redaction.text(incident.message)
+        news.writes.append(JournalWrite(id.subject, .incident(stored)))
     }
 }
 

@@ -12,6 +12,8 @@ struct OpenIncident: Sendable {
     private(set) var problem: Problem
     /// When watching stopped, if the problem was not seen since then.
     var unwatchedSince: Timestamp?
+    /// Whether the spec accepted the problem when it was last seen.
+    var isAccepted: Bool = false
     /// When planned work last explained the problem.
     private var plannedTime: Timestamp?
 

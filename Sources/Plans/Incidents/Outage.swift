@@ -6,9 +6,9 @@ import Model
 /// Only the cluster's status decides this, because the members are observed also while all inspections are off.
 struct Outage: Equatable {
     let code: FindingCode
-    let impact: Incident.Impact
+    var impact: Incident.Impact
     var members: [String] = []
-    let message: String
+    var message: String
     /// When it was first observed, or earlier if another outage preceded it.
     let since: Timestamp
     /// The planned work that causes it; nil if there is none.
@@ -36,7 +36,11 @@ struct Outage: Equatable {
         }
         guard var silence = silence(of: cluster, at: now) else { return outages }
         // Planned work keeps the quorum of several members, so it explains only the outage of a single one.
-        if cluster.status.members.count(where: \.isVoter) == 1, PlannedWork(on: cluster, at: now) != nil {
+        if cluster.status.members.count(where: \.isVoter) == 1, let planned = PlannedWork(on: cluster, at: now) {
+            if silence.impact == .unknown {
+                silence.impact = .noWrites
+                silence.message = "\(planned.message); the cluster has no other voting member"
+            }
             silence.work = DeclaredWork(on: cluster, migrations, at: now)?.name ?? "a planned restart"
         }
         return [silence] + outages

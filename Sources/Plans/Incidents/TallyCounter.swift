@@ -66,7 +66,9 @@ package struct TallyCounter: Sendable {
         let policy: BackupPolicy? = isDue ? cluster.spec.backup : nil
         func runs(_ schedule: DueRuns.Schedule?, after last: Timestamp, _ former: DueRuns?) -> DueRuns? {
             guard let schedule else { return nil }
-            if let former, former.schedule == schedule, former.last >= last { return former }
+            if let former, former.schedule == schedule, former.last >= last, !former.last.isAhead(of: now) {
+                return former
+            }
             // Nothing was due by this schedule before it applied.
             let isNew: Bool = known != nil && former?.schedule != schedule
             return DueRuns(schedule, last: isNew ? now : last, counted: known == nil ? counted : now)

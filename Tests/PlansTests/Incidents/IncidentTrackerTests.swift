@@ -229,4 +229,63 @@ struct IncidentTrackerTests {
         #expect(IncidentPace.pause(clusters: 10_000, hasNews: false) == .seconds(300))
         #expect(IncidentPace.pause(clusters: 10_000, hasNews: true) == .seconds(30))
     }
+
+    @Test("An accepted problem lasts as information, until it counts again or ends")
+    func accepted() {
+        var tracker = Self.fresh()
+        tracker.take(Self.fleet(10, isDegraded: true))
+        for second: Int64 in [20, 30, 40, 50] {
+            tracker.take(
+                Self.fleet(second, isDegraded: true) { fleet in
+                    if second != 40 { (fleet.accepted, fleet.problems) = (fleet.problems, []) }
+                })
+        }
+        tracker.take(Self.fleet(60, isDegraded: false))
+        let ended = Self.incidents(&tracker).filter { $0.end != nil }
+        let spans = ["10-20", "20-40", "40-50", "50-60"].map { "ClusterDegraded Serving \($0)" }
+        #expect(Self.spans(ended) == spans)
+        #expect(ended.map(\.severity) == [.warning, .info, .warning, .info])
+        #expect(ended.map(\.endedBy) == ["it was accepted", "it counts again", "it was accepted", ""])
+    }
+
+    @Test("The planned restart of the only member is a time without writes", arguments: [true, false])
+    func onlyMember(isPlanned: Bool) {
+        var action = ClusterAction()
+        action.type = .restart
+        action.cause = isPlanned ? .settings : .repair
+        (action.member, action.startTime) = ("orders-0", Self.time(9))
+        let down = Self.cluster(10, .unknown) { status in
+            status.members.removeLast(2)
+            status.action = action
+        }
+        var tracker = Self.fresh()
+        tracker.observe(down, [], at: Self.time(10))
+        tracker.observe(Self.cluster(14, .running), [], at: Self.time(14))
+        let spans = Self.spans(Self.incidents(&tracker))
+        #expect(spans == ["ClusterUnreachable \(isPlanned ? "NoWrites" : "Unknown") 10-14"])
+    }
+
+    @Test("A log is behind since its last stored changes, and the message keeps no password")
+    func logBehind() {
+        var loss = PossibleLoss(.recent)
+        (loss.source, loss.keptUntil) = (.changeLog, Self.time(15))
+        var tracker = Self.fresh()
+        tracker.take(
+            Self.fleet(121, isDegraded: true) { fleet in
+                fleet.problems[0].id.code = .logBehind
+                fleet.problems[0].finding.since = Self.time(120)
+                fleet.problems[0].finding.message = "http://ann:secret@s3 hangs"
+                fleet.standings[Self.name] = FleetProblems.Standing(observedTime: nil, loss: loss)
+            })
+        let incident = Self.incidents(&tracker).first
+        #expect(incident?.start == Self.time(15) && incident?.message == "http://[removed]@s3 hangs")
+    }
+
+    @Test("Of two open incidents of one problem, the earlier one is closed")
+    func twice() {
+        let stored = [Self.time(1), Self.time(5)].map { Incident(.clusterDegraded, .warning, "down", start: $0) }
+        var tracker = Self.fresh(stored, lastWatched: 20, at: 30)
+        let spans = Self.spans(Self.incidents(&tracker))
+        #expect(spans == ["ClusterDegraded Serving 1-5"])
+    }
 }

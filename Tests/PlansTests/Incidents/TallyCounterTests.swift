@@ -102,4 +102,13 @@ struct TallyCounterTests {
         let sum = Self.sum(&counter)
         #expect(sum.worstExposure == .seconds(900) && !sum.wasUnprotected)
     }
+
+    @Test("After a jump of the clock, only the runs of the time that the history keeps are missed")
+    func jump() {
+        var counter = TallyCounter(lastWatched: nil, at: Self.time(0))
+        counter.observe(Self.cluster(), at: Self.time(0))
+        counter.finish(at: Self.time(876_000 * Self.hour))
+        let sum = Self.sum(&counter)
+        #expect(sum.backupsMissed == 90 * 24)
+    }
 }
