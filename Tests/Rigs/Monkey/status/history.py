@@ -3,11 +3,10 @@ import collections
 import concurrent.futures
 import itertools
 import re
-import ssl
 import time
 from collections.abc import Iterator
 
-from etcd import Etcd, Refused
+from etcd import Etcd
 from life import Life
 from records import dig, seconds_of, time_text
 from system import within
