@@ -26,9 +26,9 @@ struct ApplyCommand: Command {
 
         An existing record gets the complete spec of its manifest, so a field that was removed from the manifest gets its
         default again. Fields that protect a cluster, such as tls and backup, keep their values instead; the command
-        names them, and the values that would lower them. Labels and annotations that have left the manifest are removed,
-        and those of others are kept. Manifests of Kstone, etcd-operator and etcd-druid are converted as by "lodestone
-        convert", and their namespaces are created.
+        names those that are more than a default, and the values that would lower them. Labels and annotations that have
+        left the manifest are removed, and those of others are kept. Manifests of Kstone, etcd-operator and etcd-druid
+        are converted as by "lodestone convert", and their namespaces are created.
 
         With --server-side the controller merges the manifest into the record and records an owner for each field. It
         removes fields that an earlier manifest set and this one does not, and keeps all others. A field with another
