@@ -30,12 +30,12 @@ struct NightReportTests {
     func entries() throws {
         let entries = try report().entries
         let notes = try #require(readTextFile("\(Self.path).notes")).split(separator: "\n")
-        // A change log counts as behind after 105 seconds, and a difference must be seen twice.
+        // A difference must be seen twice.
         let table: [(note: String, cluster: String, words: String, seconds: Int, times: Int)] = [
             ("the leader of search", "search", "does not answer in time", 15, 1),
             ("events rejects writes", "events", "rejects all writes", 15, 2),
             ("has a wrong value", "stock", "holds different data", 45, 1),
-            ("the bucket of ledger hangs", "ledger", "the server sent nothing", 120, 1),
+            ("the bucket of ledger hangs", "ledger", "the server sent nothing", 15, 1),
             ("on-call suspends", "carts", "on-call turned off scheduled backups", 5, 1),
             ("pipeline changes", "ledger", "pipeline changed the flag max-request-bytes", 5, 1),
         ]
