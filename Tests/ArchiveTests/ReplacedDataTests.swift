@@ -1,6 +1,7 @@
 import Etcd
 import Glibc
 import Model
+import Synchronization
 import TestSupport
 import Testing
 
@@ -119,6 +120,41 @@ struct ReplacedDataTests {
             }
             #expect(error?.lostRevision == end)
             #expect(try await source.log.segments() == segments)
+        }
+    }
+
+    @Test(
+        "Another history is found later if only the watch answered at first", arguments: [Fork.largeValue, .onlyBackup])
+    func lateAnswer(fork: Fork) async throws {
+        try await withLogSource { source in
+            try await source.client.put("a", "former")
+            let end = try await source.client.latestRevision()
+            if fork == .onlyBackup {
+                _ = try await backUp(source, "b")
+            } else {
+                try await source.record(after: source.base, through: end)
+            }
+            try await replaceData(of: source)
+            try await source.client.put("b", "other")
+            let isSilent = Mutex(false)
+            var client = source.client
+            client.isBarred = { _ in isSilent.withLock { $0 } }
+            let members = EtcdEndpoints(client, [])
+            var options = ChangeLogRecorder.Options()
+            options.interval = .milliseconds(20)
+            options.isResumed = true
+            let recorder = ChangeLogRecorder(source.log, of: members, clusterID: source.clusterID, options: options)
+            let error = await #expect(throws: ArchiveError.self) {
+                try await ChangeFeed.with(members, after: end, care: options.care) { feed in
+                    try await eventually("the watch is established") { feed.isEstablished }
+                    isSilent.withLock { $0 = true }
+                    try await source.client.put("b", "later")
+                    try await recorder.run(feed, after: end) { progress in
+                        if progress.revision > end { isSilent.withLock { $0 = false } }
+                    }
+                }
+            }
+            #expect(error?.lostRevision == end)
         }
     }
 

@@ -183,6 +183,9 @@ public struct ChangeLogRecorder: Sendable {
         var log = log
         var tail: StoredTail = tail
         var doubt: HistoryDoubt = HistoryDoubt()
+        // The end of the log before the first segment that was stored without the members' answer. Later changes prove
+        // nothing, because they may belong to another history.
+        var unconfirmed: (tail: StoredTail, revision: Int64)?
         let start: Timestamp = .now
         var rest: Duration = options.firstInterval ?? options.interval
         while true {
@@ -211,6 +214,12 @@ public struct ChangeLogRecorder: Sendable {
                 ? pending.take(at: time, reached: reached)
                 : try await BlockingTask.run { pending.take(at: time, reached: reached) }
             doubt.note(answer?.position, connections: feed.connections)
+            if let answer, let former = unconfirmed {
+                let end: StoredTail = former.tail.isEmpty ? await backupTail(upTo: former.revision, log) : former.tail
+                let found: StoredTail.Answer = try await end.confirm(
+                    at: members, preferring: answer.member, of: log.cluster)
+                unconfirmed = found == .unanswered ? (end, former.revision) : nil
+            }
             guard let segment = ready else {
                 let through: Int64 = pending.through
                 if through == reached {
@@ -239,16 +248,14 @@ public struct ChangeLogRecorder: Sendable {
                 continue
             }
             unstored.note(taken: segment)
-            // If no member answers, these may be the last changes of the cluster, and they are stored at once.
-            if let answer, doubt.isOpen {
-                if tail.isEmpty, options.isResumed || doubt.wasInterrupted {
-                    // The cluster has been idle since its backup, so only that shows its history.
-                    tail = await StoredTail.ofBackup(
-                        upTo: segment.name.after, of: log.cluster,
-                        in: BackupArchive(storage: log.storage, scratch: options.care.scratch, keys: log.keys))
+            if doubt.isOpen, !tail.isEmpty || options.isResumed || doubt.wasInterrupted {
+                // If no member answers, these may be the last changes of the cluster, and they are stored at once.
+                var found: StoredTail.Answer = .unanswered
+                if let answer {
+                    if tail.isEmpty { tail = await backupTail(upTo: segment.name.after, log) }
+                    found = try await tail.confirm(at: members, preferring: answer.member, of: log.cluster)
                 }
-                let found: StoredTail.Answer = try await tail.confirm(
-                    at: members, preferring: answer.member, of: log.cluster)
+                if found == .unanswered, unconfirmed == nil { unconfirmed = (tail, segment.name.after) }
                 if found == .confirmed, !tail.isEmpty, segment.tail.hasWrite { doubt.noteConfirmed() }
             }
             try await store(segment, in: &log) { problem in
@@ -263,6 +270,13 @@ public struct ChangeLogRecorder: Sendable {
             }
             report(progress)
         }
+    }
+
+    /// A cluster that has been idle since its backup shows its history only there.
+    private func backupTail(upTo revision: Int64, _ log: ChangeLog) async -> StoredTail {
+        await StoredTail.ofBackup(
+            upTo: revision, of: log.cluster,
+            in: BackupArchive(storage: log.storage, scratch: options.care.scratch, keys: log.keys))
     }
 
     /// Says how far the log is behind; nil if no member answers.
