@@ -41,7 +41,9 @@ struct PossibleLossTests {
             case "unchecked": cluster.status.backup?.copies[0].checkedTime = F.ago(20_000)
             case "former": cluster.status.backup?.copies[0].incarnation = "former"
             case "foreign": migrations[0].status.sourceClusterID = "other"
-            case "different": migrations[0].status.proof?.verdict = .different
+            case "different":
+                migrations[0].status.proof?.verdict = .different
+                migrations[0].status.proof?.differenceCount = 1
             case "back":
                 cluster.status.history = ClusterHistoryStatus()
                 cluster.status.history?.lowerRevision = 10234

@@ -107,7 +107,9 @@ struct MemberDataWriterTests {
         let raft = try #require(RaftSnapshot(newestIn: "\(ours)/snap"))
         #expect(raft.index == 3 && raft.members.map(\.id).sorted() == members.map(\.id))
         if let other = RaftSnapshot(newestIn: "\(theirs)/snap") {
-            #expect(other.index == raft.index && other.members.map(\.peerURLs) == raft.members.map(\.peerURLs))
+            // The tool sorts the IDs as text, which is another order if one has a leading zero.
+            let urls = [other, raft].map { $0.members.sorted { $0.id < $1.id }.map(\.peerURLs) }
+            #expect(other.index == raft.index && urls[0] == urls[1])
         }
 
         let own = try DatabaseFile(path: "\(ours)/snap/db")
