@@ -176,7 +176,7 @@ struct RestoreWork: Job {
     private func judge(_ health: HealthObservation, _ target: ClusterTarget) async throws -> ClusterID? {
         // All members, or a quorum in a failover.
         let members: [MemberHealth] = health.members.filter(serves)
-        let expected: MemberProof.Figures = try expectedFigures(of: members)
+        let expected: MemberProof.Figures = try expectedFigures(of: members, hasUser: target.credentials != nil)
         // The leader comes last, because hashing stops a member's writes.
         let leader: MemberID? = members.compactMap { $0.status.answer?.answer.leader }.first
         for isLeader in [false, true] {
@@ -194,11 +194,11 @@ struct RestoreWork: Job {
     private var removal: ShellCommand { cluster.metadata.command("delete ec \(cluster.metadata.name)") }
 
     /// The figures for which the running members can be asked.
-    private func expectedFigures(of members: [MemberHealth]) throws -> MemberProof.Figures {
+    private func expectedFigures(of members: [MemberHealth], hasUser: Bool) throws -> MemberProof.Figures {
         let isStatusRefused: Bool = members.allSatisfy { $0.status.failure?.failureClass == .refused }
-        // The password in the Secret can be newer than the backup.
+        // The password in the Secret can be newer than the backup, and a new controller creates the Secret only later.
         let isUserRefused: Bool =
-            membersAnswer && !isMigration && members.contains { $0.linearizableRead.answer == nil }
+            membersAnswer && !isMigration && (!hasUser || members.contains { $0.linearizableRead.answer == nil })
         if restore.authEnabled, isStatusRefused || isUserRefused { return MemberProof.Figures() }
         let samples: [StatusSample] = members.compactMap { $0.status.answer?.answer }
         guard let id = samples.first?.clusterID, Set(samples.map(\.memberID)).count == members.count else {

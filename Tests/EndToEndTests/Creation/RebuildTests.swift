@@ -69,4 +69,40 @@ struct RebuildTests {
             }
         }
     }
+
+    /// From 3.6 on, a read without a user is denied, which a probe takes for an answer.
+    @Test(
+        "A cluster with users is rebuilt without the Secrets of its passwords",
+        .enabled(if: RealEtcd.isAvailable(.v3_6), "an etcd is missing"))
+    func withoutPasswords() async throws {
+        let version = RealEtcd.Version.v3_6
+        let arguments = ["--etcd-dir", try #require(version.directory)]
+        try await ControllerFixture.run(extraArguments: arguments) { first, firstController in
+            let vault = first.file("vault")
+            try #require(mkdir(vault, 0o700) == 0)
+            let manifest = ControllerFixture.manifest(
+                "orders", size: 1, version: version.number,
+                more: """
+                      bootstrap: RestoreOrEmpty
+                      tls: {automatic: true}
+                      auth: {enabled: true, secretRef: {name: orders-root}}
+                      backup: {storage: {path: \(vault)}, encryption: {enabled: false}}
+                    """)
+            try await first.apply(manifest)
+            try await first.succeed("wait", "ec/orders", "--timeout", "2m")
+            try await first.succeed("load", "orders", "--keys", "20")
+            try await first.succeed("backup", "orders")
+            try await firstController.end()
+            endMembers(under: first.data)
+            _ = try await ChildProcess.run(
+                "/usr/bin/find", [vault, "-exec", "/usr/bin/touch", "-d", "1 hour ago", "{}", "+"])
+            try await ControllerFixture.run(extraArguments: arguments) { second, _ in
+                try await second.apply(manifest)
+                let new = try await second.wait(for: EtcdCluster.self, "orders", until: "has its users") {
+                    $0.status.conditions["UsersReady"]?.status == .true
+                }
+                #expect(new.status.restore?.authEnabled == true && new.status.restore?.keys ?? 0 >= 20)
+            }
+        }
+    }
 }
