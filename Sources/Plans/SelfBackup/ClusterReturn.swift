@@ -48,7 +48,9 @@ package struct ClusterReturn: Equatable, Sendable {
             let start: String = "\(name.prefix(28))-restored"
             var (new, number): (String, Int) = (start, 2)
             while !taken.insert(new).inserted { (new, number) = ("\(start)\(number)", number + 1) }
-            (state, message) = (.lost, "all members were on the lost machine; run")
+            // Otherwise the next apply starts the former name again, as a second cluster.
+            let manifests: String = metadata.isApplied ? "rename it to \(new) in your manifests, and " : ""
+            (state, message) = (.lost, "all members were on the lost machine; \(manifests)run")
             commands = [
                 metadata.command("restore \(new) \(source)"), metadata.command("delete ec \(name) --unprotect"),
             ]

@@ -70,6 +70,15 @@ struct SelfBackupPlanTests {
         #expect(way.state == (command.isEmpty ? .takenOver : .lost))
     }
 
+    @Test("A cluster that returns under another name needs it in its manifest too", arguments: [false, true])
+    func renamed(isApplied: Bool) {
+        var record = cluster(on: ["local"])
+        if isApplied { record.metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"] = "{}" }
+        var taken: Set = ["orders"]
+        let way = ClusterReturn(of: record, present: [], newest: nil, taken: &taken)
+        #expect(way.message.contains("rename it to orders-restored in your manifests") == isApplied)
+    }
+
     @Test("A restored cluster loses its requests, and is either held or checked", arguments: [false, true])
     func restoredCluster(isHibernated: Bool) {
         var record = cluster(on: ["a"])
