@@ -15,10 +15,12 @@ extension BackupFindings {
         else { return nil }
         var remedy: Remedy = "Run \(makeBackup)."
         if !isScheduled { remedy += " " + cluster.scheduleRemedy }
+        // A destination needs no backup of its own while it follows its source.
+        let since: Timestamp? = cluster.appliedRestore?.migrationRef == nil ? cluster.metadata.creationTimestamp : nil
         return Finding(
             .noBackup, isScheduled ? .info : .warning,
             "the cluster has no backup\(isScheduled ? " yet" : ", and none is scheduled"); its data cannot be "
-                + "restored", remedy: remedy, since: cluster.metadata.creationTimestamp)
+                + "restored", remedy: remedy, since: since)
     }
 
     /// How old the newest backup may be while a person has suspended the backups, even if nothing would be lost.

@@ -24,10 +24,12 @@ struct LossJudge {
         let isTrusted: Bool = !backup.isUnchecked && UnsharedBackups(of: cluster) == nil
         let isHibernated: Bool = status.phase == .hibernated
         let kept: [Kept] = (isTrusted ? stored : []) + copies + standbys
+        // A cluster that is being restored has its data in backups of another one.
+        let hasNone: Bool = stored.isEmpty && kept.isEmpty && status.restore?.phase ?? .succeeded == .succeeded
         // The stored history does not contain the writes since a cluster went back.
         var loss: PossibleLoss =
             kept.isEmpty || status.history?.wentBack == true
-            ? PossibleLoss(stored.isEmpty && kept.isEmpty ? .everything : .unknown) : bound(by: kept)
+            ? PossibleLoss(hasNone ? .everything : .unknown) : bound(by: kept)
         if isHibernated, loss.keptUntil != nil { loss.stoppedTime = status.hibernation?.time ?? status.observedTime }
         loss.isAtRisk =
             stored.isEmpty || !isTrusted || loss.extent == .unknown || !isHibernated && !backup.isKeepingUp

@@ -14,8 +14,8 @@ extension FinishedWork {
         let sentence: String
         switch status.phase == old.status.phase ? nil : status.phase {
         case .completed?:
-            let pause: String = status.pause.map { "; writes paused for \($0.goText)" } ?? ""
-            sentence = "\(isFailover ? "failed over" : "cut over") \(route)\(pause)"
+            // The pause of writes is not final yet: gateways may still add to it.
+            sentence = "\(isFailover ? "failed over" : "cut over") \(route)"
             start = status.freezeTime ?? old.status.freezeTime
         case .rolledBack?: sentence = "rolled back the migration \(route); \(source) serves again"
         case .cancelled?: sentence = "ended the cancelled migration \(route)"

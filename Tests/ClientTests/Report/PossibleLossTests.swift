@@ -16,6 +16,7 @@ struct PossibleLossTests {
             switch situation {
             case "idle": cluster.status.backup?.revision = 10234
             case "none": (cluster.spec.backup, cluster.status.backup) = (nil, nil)
+            case "restoring": cluster.status.restore = ClusterRestoreStatus()
             case "stale": cluster.status.observedTime = F.ago(120)
             case "unshared": cluster.status.backup?.notSharedWith = ["b"]
             case "suspended": cluster.spec.backup?.suspend = true
@@ -80,6 +81,7 @@ struct PossibleLossTests {
         "The loss is exact, a bound, or unknown",
         arguments: [
             ("", "up to 5m2s of writes"), ("idle", "nothing as of 2s ago"), ("none", "everything"),
+            ("none restoring", "an unknown amount"),
             ("idle stale", "up to 2m1s of writes"), ("idle silent", "up to 1m1s of writes"),
             ("unshared", "an unknown amount"), ("idle back", "an unknown amount"),
             ("policy logged", "up to 5s of writes"), ("standby", "up to 4s of writes"),
