@@ -100,6 +100,11 @@ struct EndpointsCommand: Command {
                 "gateway \(access.gateway) has taken the clients to \(gateway.clusterName); "
                     + "to reach the data of \(cluster), add --members")
         }
+        if let retirement = record.status.retirement, retirement.isAtRest, gateway?.clusterName ?? cluster == cluster {
+            try session.console.note(
+                "\(cluster) is retired: \(retirement.summary); run "
+                    + connection.command("endpoints \(retirement.successor)"))
+        }
         if let name = gateway?.spec.tls?.secretRef?.name {
             try session.console.note("--cacert must verify the gateway's certificate in Secret \"\(name)\"")
         } else if access.isEncrypted, gateway != nil, access.tlsSecret.isEmpty, directory == nil {
