@@ -189,7 +189,7 @@ after_migration_the_cut_over() { eventually shows 100 lodestone value orders2 /a
 after_migration_cancel_or_roll_back() { shows RolledBack lodestone get em orders-to-orders2; }
 
 after_period_see_what_happened() {
-    shows "the controller upgraded orders from ${older##*-} to ${newer##*-}" env COLUMNS=300 lodestone report --since 12h
+    shows "the controller upgraded orders from ${older##*-} to ${newer##*-}" lodestone report --since 12h
 }
 
 before_monitoring_send_messages() {
