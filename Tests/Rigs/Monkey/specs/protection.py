@@ -35,7 +35,7 @@ def explicit(former: dict, wanted: dict) -> dict:
     for path in filter(is_removed, PARTS):
         wanted = replaced(wanted, path, OFF)
     for path, (other, value) in ALTERNATIVES.items():
-        if is_removed(path) and dig(wanted, other) is None:
+        if is_removed(path) and not dig(wanted, other):
             wanted = replaced(wanted, other, value)
     if is_removed('backup.copies'):
         wanted = replaced(wanted, 'backup.copies', [])
