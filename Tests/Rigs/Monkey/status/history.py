@@ -40,6 +40,7 @@ class HistoryOracle:
         self.life, self.pool = life, concurrent.futures.ThreadPoolExecutor(7)
         self.looks: list[Look] = []
         self.probe: float = 10
+        self.pids: set[int] = set()
         self.sleeps: bool = False  # A hibernation is no outage.
 
     def look(self) -> None:
@@ -49,10 +50,14 @@ class HistoryOracle:
         if 'controller' not in life.troubles and (record := life.lab.get('ec', name)):
             self.probe = max(probe_seconds(record), self.probe)
             self.sleeps = bool(dig(record, 'spec.hibernated') or dig(record, 'status.phase') == 'Hibernated')
-        answers = list(self.pool.map(
-            lambda member: reads(member['url'], access[1], life.user('app')), life.lab.members(name)))
+        members = life.lab.members(name)
+        answers = list(self.pool.map(lambda member: reads(member['url'], access[1], life.user('app')), members))
         is_unclear = None in answers or life.clients.paused or self.sleeps
         serves = True if True in answers else None if is_unclear else False
+        # A member can end and return between two looks, and a gateway hides that outage from the client.
+        former, self.pids = self.pids, {member['pid'] for member in members}
+        if serves and former - self.pids:
+            serves = None
         self.looks.append(Look(began, time.time(), name, serves, self.probe, bool(life.migration)))
 
     def stretches(self, serves: bool) -> Iterator[list[Look]]:
