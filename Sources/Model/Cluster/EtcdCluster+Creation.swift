@@ -20,16 +20,23 @@ extension EtcdCluster {
     /// The first is never stored in the spec and inherits nothing, so that the manifest stays equal to the record.
     package var appliedRestore: ClusterRestore? {
         guard isRebuilt, let chosen = status.bootstrap else { return spec.restore }
+        var restore: ClusterRestore = latestRestore(of: chosen.incarnation)
+        restore.storage = spec.backup?.copies.first { $0.name == chosen.copy }?.storage ?? spec.backup?.storage
+        restore.without = metadata.annotations[Self.bootstrapWithoutKey]?.split(separator: ",").map(String.init) ?? []
+        return restore
+    }
+
+    /// The restore of the latest state of an own incarnation from the first storage; it needs no record of a backup.
+    package func latestRestore(of incarnation: String) -> ClusterRestore {
         var owner: BackedUpCluster = BackedUpCluster()
         owner.name = metadata.name
-        owner.incarnation = chosen.incarnation
+        owner.incarnation = incarnation
         var restore: ClusterRestore = ClusterRestore()
         restore.cluster = owner
-        restore.storage = spec.backup?.copies.first { $0.name == chosen.copy }?.storage ?? spec.backup?.storage
+        restore.storage = spec.backup?.storage
         restore.encryption = spec.backup?.encryption
         restore.latest = true
         restore.inherit = false
-        restore.without = metadata.annotations[Self.bootstrapWithoutKey]?.split(separator: ",").map(String.init) ?? []
         return restore
     }
 

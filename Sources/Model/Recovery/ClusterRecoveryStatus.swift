@@ -58,6 +58,8 @@ public struct RecoveryChoice: Structure {
     public var name = ""
     /// Whether the data is a backup and not a member's directory.
     public var isBackup = false
+    /// The incarnation of a backup that has no record, so that `name` is its name in the storage; otherwise nil.
+    public var incarnation: String?
     /// Whether the member is one of `spec.learners`; nil if it is not.
     public var isLearner: Bool?
     public var isPast: Bool?
@@ -93,6 +95,7 @@ public struct RecoveryChoice: Structure {
     public static let fields: [Field<RecoveryChoice>] = [
         Field("name", \.name, "The name of the member or of the backup."),
         Field("isBackup", \.isBackup, "Whether the data is a backup."),
+        Field("incarnation", \.incarnation, "The incarnation of a backup that is in the storage, but has no record."),
         Field("isLearner", \.isLearner, "Whether the data is that of a member of spec.learners."),
         Field("isPast", \.isPast, "True if a user has chosen this revision, although newer data may exist."),
         Field("revision", \.revision, "The newest revision in the data."),

@@ -53,6 +53,8 @@ package struct RecoveryEvidence: Equatable, Sendable {
         var loggedTime: Timestamp?
         /// Whether it is from before the last recovery, so that its revisions cannot be compared.
         var isFormer: Bool = false
+        /// Its incarnation if it has no record; otherwise nil.
+        var incarnation: String?
 
         /// The newest revision that can be restored.
         var reach: Int64 { max(revision, logged ?? revision) }
@@ -186,6 +188,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
     private func choice(_ backup: StoredBackup) -> RecoveryChoice {
         var choice = RecoveryChoice()
         (choice.name, choice.isBackup, choice.revision, choice.time) = (backup.name, true, backup.reach, backup.time)
+        choice.incarnation = backup.incarnation
         if backup.isFormer {
             (choice.loss, choice.seenRevision) = (.unknown, newestRevision)
             choice.message = "it is from before the last recovery of the cluster; later changes are not in it"
@@ -302,6 +305,28 @@ extension RecoveryEvidence {
     package mutating func noteLog(reaching revision: Int64) {
         guard let own = backup?.revision else { return }
         backup?.logged = revision > own ? revision : nil
+    }
+
+    /// The incarnation whose latest state in the storage is to be read; nil if a member has data, or nothing is stored.
+    ///
+    /// A restored controller has no records of the backups that were made after its own.
+    package func searchedIncarnation(of cluster: EtcdCluster, among backups: [EtcdBackup]) -> String? {
+        guard ranked.isEmpty, cluster.spec.backup != nil else { return nil }
+        guard cluster.isRecoveryBegun else { return cluster.acceptedIncarnation }
+        // The incarnation of a recovery that has failed has no backups.
+        return cluster.status.restore?.cluster?.incarnation
+            ?? backups.first { $0.metadata.name == backupName }?.status.incarnation
+    }
+
+    /// Takes a backup without a record, unless the one with a record reaches further.
+    package mutating func add(
+        unrecorded name: String, of incarnation: String, _ figures: DataFigures, reaching reach: Int64,
+        finished: Timestamp
+    ) {
+        if let backup, !backup.isFormer, backup.reach > reach { return }
+        backup = StoredBackup(
+            name: name, revision: figures.revision, keys: figures.keys, hashKV: figures.hashKV, logged: reach,
+            time: finished, incarnation: incarnation)
     }
 
     /// The result of the survey of these members.

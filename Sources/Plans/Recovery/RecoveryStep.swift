@@ -339,7 +339,10 @@ package enum RecoveryStep {
     /// The addresses stay, so the revision is raised unless the chosen data is known to have every write.
     package static func restoringSpec(of cluster: EtcdCluster) -> EtcdClusterSpec {
         var (spec, restore) = (cluster.spec, ClusterRestore())
-        if let choice = cluster.recoveredChoice, choice.isBackup {
+        if let choice = cluster.recoveredChoice, let incarnation = choice.incarnation {
+            restore = cluster.latestRestore(of: incarnation)
+            restore.backup = choice.name
+        } else if let choice = cluster.recoveredChoice, choice.isBackup {
             restore.backupRef = LocalReference(name: choice.name)
             if choice.isPast == true { restore.revision = choice.revision } else { restore.latest = true }
         }

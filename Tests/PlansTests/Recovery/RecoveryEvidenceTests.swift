@@ -220,4 +220,29 @@ struct RecoveryEvidenceTests {
         }
         #expect(refusal?.description.contains("lodestone host remove rack2") ?? false)
     }
+
+    @Test(
+        "A backup without a record counts, unless the recorded one reaches further",
+        arguments: [(Int64(89), "b"), (90, "later"), (120, "later")])
+    func unrecordedBackup(reach: Int64, expected: String) throws {
+        var cluster: EtcdCluster = EtcdCluster()
+        cluster.spec.backup = BackupPolicy()
+        cluster.status.incarnation = "one"
+        var evidence: RecoveryEvidence = RecoveryEvidence()
+        evidence.backup = Self.backup(80, logged: 90)
+        #expect(evidence.searchedIncarnation(of: cluster, among: []) == "one")
+        var figures: DataFigures = DataFigures()
+        figures.revision = 85
+        evidence.add(unrecorded: "later", of: "one", figures, reaching: reach, finished: .now)
+        let choice: RecoveryChoice = try #require(evidence.choices.first)
+        #expect(choice.name == expected && choice.revision == max(90, reach))
+
+        var recovery: ClusterRecoveryStatus = ClusterRecoveryStatus()
+        (recovery.phase, recovery.choices, recovery.approved) = (.recovering, [choice], choice.name)
+        cluster.status.recovery = recovery
+        let restore: ClusterRestore = try #require(RecoveryStep.restoringSpec(of: cluster).restore)
+        let names: [String?] = [restore.backupRef?.name, restore.backup, restore.cluster?.incarnation]
+        let wanted: [String?] = expected == "b" ? ["b", nil, nil] : [nil, "later", "one"]
+        #expect(names == wanted && restore.latest)
+    }
 }
