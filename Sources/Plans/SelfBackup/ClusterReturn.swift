@@ -21,9 +21,8 @@ package struct ClusterReturn: Equatable, Sendable {
     /// - Parameters:
     ///   - cluster: The record.
     ///   - present: The names of its members that have data on this machine.
-    ///   - newest: The record of its newest good backup.
-    ///   - taken: The names of all clusters in its namespace; it gets the name that is proposed for a new one.
-    package init(of cluster: EtcdCluster, present: Set<String>, newest: EtcdBackup?, taken: inout Set<String>) {
+    ///   - hasBackup: Whether a good backup of it has a record.
+    package init(of cluster: EtcdCluster, present: Set<String>, hasBackup: Bool) {
         let (metadata, name): (ObjectMeta, String) = (cluster.metadata, cluster.metadata.name)
         let members: [MemberStatus] = cluster.plannedMembers
         func isLeft(_ member: MemberStatus) -> Bool {
@@ -44,27 +43,11 @@ package struct ClusterReturn: Equatable, Sendable {
         } else if cluster.hostedMembers.contains(where: isLeft) {
             (state, commands) = (.lost, [recover])
             message = "too few members are left for a quorum; unless it was made smaller after the backup, run"
-        } else if let source = Self.source(of: cluster, newest) {
-            let start: String = "\(name.prefix(28))-restored"
-            var (new, number): (String, Int) = (start, 2)
-            while !taken.insert(new).inserted { (new, number) = ("\(start)\(number)", number + 1) }
-            // Otherwise the next apply starts the former name again, as a second cluster.
-            let manifests: String = metadata.isApplied ? "rename it to \(new) in your manifests, and " : ""
-            (state, message) = (.lost, "all members were on the lost machine; \(manifests)run")
-            commands = [
-                metadata.command("restore \(new) \(source)"), metadata.command("delete ec \(name) --unprotect"),
-            ]
+        } else if hasBackup || cluster.spec.backup != nil {
+            // Beside a copy with another name, the next apply would start this name again as a second cluster.
+            (state, message, commands) = (.lost, "all members were on the lost machine; run", [recover])
         } else {
             (state, message, commands) = (.lost, "all members were on the lost machine, and no backup is known", [])
         }
-    }
-
-    /// The options of `restore`.
-    ///
-    /// Unlike `recover`, `--latest` also finds the backups that are newer than the records.
-    private static func source(of cluster: EtcdCluster, _ newest: EtcdBackup?) -> [String]? {
-        let size: [String] = cluster.spec.size == 1 ? ["--size", "1"] : []
-        if cluster.spec.backup != nil { return ["--source-cluster", cluster.metadata.name, "--latest"] + size }
-        return newest.map { ["--from-backup", $0.metadata.name] + size }
     }
 }

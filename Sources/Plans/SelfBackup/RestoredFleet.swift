@@ -39,16 +39,13 @@ package struct RestoredFleet {
         let backups: [[String]: [EtcdBackup]] = Dictionary(grouping: good) {
             [$0.metadata.namespace, $0.spec.clusterRef.name, $0.status.incarnation]
         }
-        var names: [String: Set<String>] = [:]
-        for cluster in all { names[cluster.metadata.namespace, default: []].insert(cluster.metadata.name) }
         for cluster in all where !cluster.isDrill && cluster.metadata.deletionTimestamp == nil {
             let (namespace, name): (String, String) = (cluster.metadata.namespace, cluster.metadata.name)
             let homes: String = "\(data)/members/\(namespace)/\(name)/\(cluster.status.incarnation)"
             let present: [String] = cluster.hostedMembers.map(\.name).filter { facts.holdsData("\(homes)/\($0)") }
             let way: ClusterReturn = ClusterReturn(
                 of: cluster, present: Set(present),
-                newest: backups[[namespace, name, cluster.acceptedIncarnation]]?.max { $0.isOlder(than: $1) },
-                taken: &names[namespace, default: []])
+                hasBackup: backups[[namespace, name, cluster.acceptedIncarnation]] != nil)
             clusters.append((cluster.metadata, way))
         }
         for path in Set(good.compactMap(\.status.storage?.path)).sorted() where !facts.isDirectory(path) {
@@ -79,7 +76,7 @@ package struct RestoredFleet {
             if clusters.contains(where: { $0.way.state == state }) { lines += ["", "\(title) these clusters:"] }
             for (metadata, way) in clusters where way.state == state {
                 lines.append("  \(metadata.namespace)/\(metadata.name): \(way.message)")
-                lines += way.commands.map { "    \($0.line)\($0 == way.commands.last ? "" : " &&")" }
+                lines += way.commands.map { "    \($0.line)" }
             }
         }
         if !held.isEmpty {

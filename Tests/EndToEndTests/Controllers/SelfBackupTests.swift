@@ -35,7 +35,8 @@ struct SelfBackupTests {
     func lostMachine() async throws {
         try await ControllerFixture.run(extraArguments: options) { fixture, controller in
             let policy = "  backup: {interval: 24h, storage: {path: \(site.path)}}"
-            try await fixture.apply(ControllerFixture.manifest("near", size: 1, more: policy))
+            let manifest: String = ControllerFixture.manifest("near", size: 1, more: policy)
+            try await fixture.apply(manifest)
             try await fixture.waitForCluster("near")
             let agent = try await fixture.addHost(arguments: [])
             defer {
@@ -73,10 +74,15 @@ struct SelfBackupTests {
             try await fixture.waitForCluster("near", .failed)
             #expect(fixture.members.isEmpty)
             try await waitForFinding("RecordHeld", fixture)
-            let commands = restored.output.matches(of: /\s\slodestone ((?:restore|delete|annotate) [^&#\n]*)/)
-            try #require(commands.count == 3, "\(restored.output)")
-            for command in commands { try await fixture.succeed(all: command.1.split(separator: " ").map(String.init)) }
-            #expect(try await fixture.record(EtcdCluster.self, "near-restored")?.status.restore?.keys == 21)
+            let commands = restored.output.matches(of: /\s\slodestone ((?:recover|annotate) [^#\n]*)/)
+            try #require(commands.count == 2, "\(restored.output)")
+            for command in commands {
+                let words: [String] = command.1.split(separator: " ").map(String.init)
+                try await fixture.succeed(all: words.first == "recover" ? words + ["--yes"] : words)
+            }
+            // The unchanged manifest starts no second cluster.
+            try await fixture.apply(manifest)
+            #expect(try await fixture.waitForCluster("near").status.restore?.keys == 21)
             try await waitForFinding("RecordHeld", fixture, isPresent: false)
             #expect(try await fixture.call(["annotate", "ec", "far", "lodestone.dev/held=x"]).status == 1)
 

@@ -59,24 +59,14 @@ struct SelfBackupPlanTests {
         "The members that are left decide how a cluster returns",
         arguments: [
             ("local a b", false, ""), ("local", true, ""), ("local local a", false, "lodestone recover orders -n shop"),
-            ("local", false, "lodestone restore orders-restored2 --source-cluster orders --latest -n shop"),
+            ("local", false, "lodestone recover orders -n shop"),
         ])
     func way(hosts: String, hasData: Bool, command: String) {
-        var taken: Set = ["orders", "orders-restored"]
         let way = ClusterReturn(
             of: cluster(on: hosts.split(separator: " ").map(String.init)), present: hasData ? ["orders-0"] : [],
-            newest: nil, taken: &taken)
-        #expect((way.commands.first?.line ?? "") == command)
+            hasBackup: false)
+        #expect(way.commands.map(\.line).joined() == command)
         #expect(way.state == (command.isEmpty ? .takenOver : .lost))
-    }
-
-    @Test("A cluster that returns under another name needs it in its manifest too", arguments: [false, true])
-    func renamed(isApplied: Bool) {
-        var record = cluster(on: ["local"])
-        if isApplied { record.metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"] = "{}" }
-        var taken: Set = ["orders"]
-        let way = ClusterReturn(of: record, present: [], newest: nil, taken: &taken)
-        #expect(way.message.contains("rename it to orders-restored in your manifests") == isApplied)
     }
 
     @Test("A restored cluster loses its requests, and is either held or checked", arguments: [false, true])
