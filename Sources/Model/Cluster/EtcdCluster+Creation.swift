@@ -51,6 +51,14 @@ extension EtcdCluster {
         spec.restore?.migrationRef != nil && metadata.isApplied && !declares("restore")
     }
 
+    /// The field of `spec.backup` that a manifest must name, or a new controller starts the cluster empty.
+    ///
+    /// It is nil if no backup outlives the controller's directory, or if others run the members.
+    package var outsideStorageField: String? {
+        guard spec.provider == .local, let policy = spec.backup, !policy.outsideStorages.isEmpty else { return nil }
+        return policy.storage.isOutside ? "storage" : "copies"
+    }
+
     /// Takes back what a migration has added to the record of a declared destination, except for protections.
     package mutating func forgetMigration() {
         var own: Value = spec.encoded

@@ -35,6 +35,7 @@ extension RecordAdmission {
         case EtcdGateway.kind: return protection(ofGateway: record)
         case EtcdHost.kind: return try await residents(of: record)
         case EtcdHostPool.kind: return try await PoolRules(store: store).objection(toRemoving: record)
+        case EtcdMigration.kind: return try await undeclaredStorage(behind: record)
         case EtcdRelease.kind: return try await ReleaseRules(store: store).objection(toRemoving: record)
         case Secret.kind:
             if let objection = try await AuthorityRules(store: store).objection(toRemoving: record) {
@@ -63,6 +64,24 @@ extension RecordAdmission {
             let why = gateway.protectionFromDeletion
         else { return nil }
         return "\(why); to delete it, run \(gateway.metadata.command("delete eg \(gateway.metadata.name) --unprotect"))"
+    }
+
+    /// A new controller finds a storage that the destination has only inherited through the migration.
+    ///
+    /// A set of manifests is judged by `DestinationStorage`. A custom resource is gone before its record is deleted, and
+    /// the deletion of a migration that has not completed is a way to end it.
+    private func undeclaredStorage(behind record: Value) async throws(StoreError) -> String? {
+        guard ProposedSet.current == nil, RecordOrigin(of: record)?.isDeleted != true,
+            let migration = try? EtcdMigration(document: record), migration.status.phase == .completed
+        else { return nil }
+        let name: String = migration.spec.destinationRef.name
+        guard let cluster = try await store.find(EtcdCluster.self, named: name, in: migration.metadata.namespace),
+            cluster.metadata.isApplied, cluster.metadata.deletionTimestamp == nil, cluster.status.retirement == nil,
+            let field = cluster.outsideStorageField, !cluster.declares("backup", field), !cluster.declares("restore")
+        else { return nil }
+        let show: ShellCommand = cluster.metadata.command("get ec \(name) -o yaml")
+        return "the manifest of EtcdCluster \"\(name)\" lacks spec.backup.\(field), so a new controller would find no "
+            + "backups and start it empty; copy spec.backup from the output of \(show), and apply the manifest first"
     }
 
     /// Without its keys, the backups encrypted with them cannot be read.

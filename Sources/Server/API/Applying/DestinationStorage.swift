@@ -27,9 +27,8 @@ struct DestinationStorage {
         // A manifest with a restore never starts empty.
         guard let gone = leaving[draft.id], manifest[path: "spec", "restore"]?.isVacant ?? true,
             let document = draft.document ?? draft.current, let cluster = try? EtcdCluster(document: document),
-            cluster.spec.provider == .local, let policy = cluster.spec.backup, !policy.outsideStorages.isEmpty
+            let field = cluster.outsideStorageField
         else { return [] }
-        let field: String = policy.storage.isOutside ? "storage" : "copies"
         guard manifest[path: "spec", "backup", field]?.isVacant ?? true else { return [] }
         let show: ShellCommand = cluster.metadata.command("get ec \(cluster.metadata.name) -o yaml")
         return [
