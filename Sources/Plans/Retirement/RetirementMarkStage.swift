@@ -3,7 +3,7 @@ package import Model
 /// Shows the retirement of a Local cluster in its backup storages, which outlive the controller.
 ///
 /// Otherwise a new controller would restore the retired cluster beside its successor. The members of an Imported cluster
-/// keep their freeze themselves.
+/// keep their freeze themselves. `spec.paused` does not delay a mark, because it does not delay the move either.
 package enum RetirementMarkStage: ClusterStage {
     /// What the storages are to show.
     package struct Order: Equatable, Sendable {
@@ -12,7 +12,7 @@ package enum RetirementMarkStage: ClusterStage {
 
         /// The order for a record; nil if it has never had a mark, or has taken it back.
         package init?(for cluster: EtcdCluster) {
-            guard let incarnation = cluster.status.markedIncarnation, !cluster.spec.paused else { return nil }
+            guard let incarnation = cluster.status.markedIncarnation else { return nil }
             self.incarnation = incarnation
             isRetired = cluster.needsRetirementMark
         }

@@ -243,4 +243,15 @@ struct RetirementStageTests {
         }
         #expect(reads(ranges, streams).showsReaders(since: reads(5, 0)) == expected)
     }
+
+    @Test("The storages show a retirement also while the cluster is paused", arguments: [false, true])
+    func mark(isPaused: Bool) {
+        var cluster: EtcdCluster = Self.cluster(.answering)
+        cluster.spec.backup = BackupPolicy()
+        cluster.spec.paused = isPaused
+        var pass: ClusterPass = ClusterPass(over: cluster, at: Self.now)
+        let noted: EtcdCluster = RetirementMarkStage.step(cluster, .absent, in: &pass).record
+        let orders: [RetirementMarkStage.Order] = RetirementMarkStage.step(noted, .absent, in: &pass).effects
+        #expect(orders.map(\.isRetired) == [true])
+    }
 }
