@@ -176,7 +176,8 @@ public struct EtcdClusterSpec: Structure {
         Field(
             "downgradeFrom", \.downgradeFrom,
             "The etcd version that the cluster leaves for a lower spec.version. Local only. Without it, a lower version "
-                + "is rejected. It permits only the write that sets it, so it can stay in the manifest."),
+                + "is rejected. Each value permits only the first write that sets it, so it can stay in the manifest. "
+                + "To leave the same version again, add a number, such as \"3.5.30@2\"."),
         Field(
             "size", \.size,
             "The number of voting members: 1, 3, 5 or 7. Local only; 3 if not given. A new member joins as a "
@@ -301,7 +302,7 @@ public struct EtcdClusterSpec: Structure {
             } else if endpoints.isEmpty {
                 problem("version", .required, "must be given: the etcd version to run, such as \"3.4.23\"")
             }
-            if let downgradeFrom, EtcdVersion(downgradeFrom) == nil {
+            if let downgradeFrom, DowngradeConsent(downgradeFrom) == nil {
                 problem("downgradeFrom", .invalid, LikelyValue.problem(ofVersion: downgradeFrom))
             }
             if let size, !Self.sizes.contains(size) {

@@ -77,6 +77,7 @@ public struct EtcdClusterStatus: Structure {
     @Indirect public var rollout: ClusterRolloutStatus?
     /// The minor version of a downgrade that may be enabled in etcd; nil if there is none.
     public var downgradingTo: String?
+    package var usedDowngradeFrom: [String] = []
     @Indirect public var recovery: ClusterRecoveryStatus?
     public var hibernation: ClusterHibernationStatus?
     @Indirect public var retirement: ClusterRetirement?
@@ -155,6 +156,9 @@ public struct EtcdClusterStatus: Structure {
         Field("placement", indirect: \._placement, "Machines that a user's choice keeps free of new members."),
         Field("rollout", indirect: \._rollout, "The last change of all members to other settings, such as an upgrade."),
         Field("downgradingTo", \.downgradingTo, "The minor version of a downgrade that may be enabled in etcd."),
+        Field(
+            "usedDowngradeFrom", \.usedDowngradeFrom,
+            "The last 100 values that spec.downgradeFrom has had; they permit no further downgrade."),
         Field("recovery", indirect: \._recovery, "The last recovery from the loss of the quorum."),
         Field("hibernation", \.hibernation, "What was stored before the members were stopped for hibernation."),
         Field("acceptances", \.acceptances, "The last times that a user has accepted another cluster, oldest first."),

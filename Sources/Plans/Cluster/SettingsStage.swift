@@ -1,10 +1,11 @@
 package import Model
 
-/// Gives members without stored settings those with which they run.
+/// Gives members without stored settings those with which they run, and notes a consent to a downgrade as used.
 package enum SettingsStage: ClusterStage {
     package static func step(_ cluster: EtcdCluster, _: Void, in _: inout ClusterPass) -> Step<EtcdCluster, Never> {
         var step: Step<EtcdCluster, Never> = Step(cluster)
         step.record.adoptSettings()
+        step.record.noteDowngradeConsent()
         return step
     }
 }

@@ -99,6 +99,7 @@ package enum CreationStep {
         status.retirement = former.status.retirement
         // etcd 3.5 does not report a downgrade that must still be cancelled.
         status.downgradingTo = former.status.downgradingTo
+        status.usedDowngradeFrom = former.status.usedDowngradeFrom
         // The certificates are gone. The rest keeps TLS on, and lets the controller find users that it must turn off.
         if let tls = former.status.tls {
             status.tls = ClusterTLSStatus()

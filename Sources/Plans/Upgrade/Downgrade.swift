@@ -23,7 +23,7 @@ package struct Downgrade {
 
     /// Why the write may not downgrade the cluster, with both ways out; nil if the write asks for the downgrade.
     ///
-    /// A permission counts only in the write that sets it. Otherwise a manifest that has kept `spec.downgradeFrom` would
+    /// A permission counts only in the first write that sets it. Otherwise a manifest with `spec.downgradeFrom` would
     /// undo the next upgrade to that version.
     package var objection: String? {
         if let permit = new.metadata.annotations[EtcdCluster.downgradeKey],
@@ -32,14 +32,15 @@ package struct Downgrade {
         {
             return nil
         }
-        let isNamed: Bool = EtcdVersion(new.spec.downgradeFrom ?? "") == from
-        let isStored: Bool = EtcdVersion(old.spec.downgradeFrom ?? "") == from
-        if isNamed, !isStored { return nil }
+        let used: [DowngradeConsent] = old.usedDowngradeConsents
+        if let given = DowngradeConsent(new.spec.downgradeFrom ?? ""), given.version == from, !used.contains(given) {
+            return nil
+        }
+        let next: DowngradeConsent = DowngradeConsent(leaving: from, besides: used)
         let way: String =
-            isStored
-            ? "the record has spec.downgradeFrom already, so to downgrade, first remove that field and keep the "
-                + "version, then set both in one change"
-            : "to downgrade, also set spec.downgradeFrom to \(from)"
+            used.contains(where: { $0.version == from })
+            ? "each value of spec.downgradeFrom counts once, so to downgrade again, set it to \(next)"
+            : "to downgrade, also set spec.downgradeFrom to \(next)"
         return "\(to) is a downgrade from etcd \(from); to keep the newer version, set spec.version to "
             + "\(old.spec.version ?? from.description) in the manifest; \(way)"
     }

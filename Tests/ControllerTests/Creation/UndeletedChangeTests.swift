@@ -12,10 +12,11 @@ struct UndeletedChangeTests {
         former.requireTLS()
         former.status.tls?.trust = "own-deleted"
         former.status.downgradingTo = "3.5"
+        former.status.usedDowngradeFrom = ["3.6.14"]
         var facts = CreationFacts()
         (facts.done, facts.former) = ([.requireReach], former)
         let status = CreationStep.takeOver(EtcdCluster(), facts, now: .now).record.status
-        #expect(status.downgradingTo == "3.5")
+        #expect(status.downgradingTo == "3.5" && status.usedDowngradeFrom == ["3.6.14"])
         #expect(status.tls?.required == true)
         #expect(status.tls?.trust == "")
     }

@@ -45,11 +45,34 @@ struct DowngradeTests {
         #expect(try objection { $0.spec.downgradeFrom = "3.5.30" } == nil)
         #expect(try objection { $0.spec.downgradeFrom = "3.5.29" } == unasked)
         let kept = try objection(stored: { $0.spec.downgradeFrom = "3.5.30" }, { _ in })
-        #expect(kept?.contains("first remove that field") == true)
+        #expect(kept?.contains("set it to 3.5.30@2") == true)
 
         let key = EtcdCluster.downgradeKey
         #expect(try objection { $0.metadata.annotations[key] = "4" } == nil)
         #expect(try objection { $0.metadata.annotations[key] = "3" } == unasked)
         #expect(try objection(stored: { $0.metadata.annotations[key] = "4" }, { _ in }) == unasked)
+    }
+
+    @Test(
+        "A consent counts once, also after the record has lost it",
+        arguments: [
+            (["3.5.30"], "3.5.30", "3.5.30@2"), (["3.5.30"], "3.5.30@1", "3.5.30@2"), (["3.5.30"], "3.5.30@2", nil),
+            (["3.5.30", "3.5.30@2"], "3.5.30", "3.5.30@3"), (["3.5.30", "3.5.30@2"], "3.5.30@2", "3.5.30@3"),
+            (["3.6.14"], "3.5.30", nil), ([], "3.5.30@0", "3.5.30"), ([], "3.5.30@", "3.5.30"),
+        ] as [([String], String, String?)])
+    func once(former: [String], given: String, advised: String?) throws {
+        var old: EtcdCluster = try Clusters.cluster()
+        for value in former {
+            old.spec.downgradeFrom = value
+            for _ in 0..<2 { old.noteDowngradeConsent() }
+        }
+        old.spec.downgradeFrom = nil
+        old.noteDowngradeConsent()
+        #expect(old.status.usedDowngradeFrom == former)
+        var new: EtcdCluster = old
+        (new.spec.version, new.spec.downgradeFrom) = ("3.5.16", given)
+        let downgrade: Downgrade = try #require(Downgrade(new, replacing: old))
+        let lastWord: String? = downgrade.objection?.split(separator: " ").last.map { String($0) }
+        #expect(lastWord == advised)
     }
 }

@@ -18,12 +18,15 @@ from system import processes, shell, within
 
 
 def left_version(record, wanted):
-    """The highest version of a member, if the wanted one is lower; otherwise None."""
+    """An unused consent to leave the highest version of a member, if the wanted one is lower; otherwise None."""
     def numbers(version):
         return [int(number) for number in re.findall(r'\d+', version or '')]
     versions = [dig(member, 'settings.version') for member in dig(record, 'status.members', [])]
     highest = max(versions, key=numbers, default=None)
-    return highest if numbers(wanted) < numbers(highest) else None
+    if numbers(wanted) >= numbers(highest):
+        return None
+    used = [*dig(record, 'status.usedDowngradeFrom', []), dig(record, 'spec.downgradeFrom')]
+    return f'{highest}@{record["metadata"]["generation"]}' if highest in used else highest
 
 
 class Life:
