@@ -19,5 +19,8 @@ struct MovedRecordsTests {
             #expect(try await api.pruneSet(set).changes == [])
         }
         #expect(try await api.pruneSet(folder("b")).changes == ["Secret moved/key pruned", "Namespace moved pruned"])
+        // A new folder with nothing else sends the same request as the former one without its other files.
+        try await api.pruneSet(folder("b", "alone"))
+        #expect(try await api.pruneSet(folder("alone")).changes == ["Secret b/key pruned", "Namespace b pruned"])
     }
 }
