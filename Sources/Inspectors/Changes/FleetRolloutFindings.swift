@@ -16,7 +16,7 @@ package enum FleetRolloutFindings {
 
     private static func finding(of rollout: EtcdRollout, at now: Timestamp) -> (String, Finding)? {
         let (status, metadata, name) = (rollout.status, rollout.metadata, rollout.metadata.name)
-        guard !status.phase.isFinal else { return nil }
+        guard !status.phase.isFinal, metadata.deletionTimestamp == nil else { return nil }
         let show = metadata.command("rollout status \(name)")
         let present = status.waves.first { $0.name == status.wave }?.clusters ?? []
         if status.phase == .stopped, let stop = status.stop {

@@ -52,10 +52,12 @@ extension [EtcdRollout] {
     /// The standing rollout in whose waves a cluster's members get other settings; the oldest one if several select it.
     ///
     /// A cluster that has not formed, a standby and a trial restore have no clients, and follow their spec at once.
+    /// A deleted rollout that a finalizer holds gives no turns, so it does not count.
     package func pacer(of cluster: EtcdCluster) -> EtcdRollout? {
         guard cluster.spec.provider == .local, !cluster.status.clusterID.isEmpty, !cluster.status.isFollowing,
             !cluster.isDrill
         else { return nil }
-        return filter { $0.spec.isStanding && $0.selects(cluster) }.min { $0.isOlder(than: $1) }
+        return filter { $0.spec.isStanding && $0.metadata.deletionTimestamp == nil && $0.selects(cluster) }
+            .min { $0.isOlder(than: $1) }
     }
 }

@@ -20,7 +20,8 @@ package struct WaveFacts: Sendable {
     /// because the change that another one has written needs its turn.
     package mutating func yield(_ own: EtcdRollout, to others: [EtcdRollout]) {
         guard !own.spec.isStanding else { return }
-        for other in others where !other.status.phase.isFinal && other.isOlder(than: own) {
+        for other in others
+        where !other.status.phase.isFinal && other.metadata.deletionTimestamp == nil && other.isOlder(than: own) {
             // A user of one namespace must not learn the names of records in another one.
             let name = other.metadata.namespace == own.metadata.namespace ? other.metadata.name : ""
             let wave = other.status.waves.first { $0.name == other.status.wave }

@@ -107,6 +107,21 @@ import Testing
         #expect(bench.versions == [Self.next, Self.new] && bench.status.reason == "ApprovalNeeded")
     }
 
+    @Test("A deleted rollout that a finalizer holds paces nothing, and the next one takes its place")
+    func deleted() {
+        var bench: Bench = Bench()
+        bench.commit(Self.new)
+        bench.run()
+        #expect(bench.hold("prod") != nil)
+        var younger: EtcdRollout = bench.rollout
+        younger.metadata.name = "younger"
+        bench.rollout.metadata.deletionTimestamp = bench.now
+        #expect(bench.hold("prod") == nil)
+        let rollouts: [EtcdRollout] = [bench.rollout, younger]
+        #expect(rollouts.pacer(of: bench["prod"].cluster)?.metadata.name == "younger")
+        #expect(FleetRolloutFindings.byCluster([bench.rollout], at: bench.now).isEmpty)
+    }
+
     @Test("Records that arrive one by one, the last wave first, keep the order of the waves")
     func oneByOne() {
         var bench = Bench()
