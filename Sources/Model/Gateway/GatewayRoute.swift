@@ -90,11 +90,12 @@ extension EtcdGateway {
             return result
         }
         result.document = document.merging(patch: ["spec": ["clusterRef": ["name": .string(route.cluster)]]])
+        // A rollback can come with this write or after it, and then the manifest is right.
         result.kept = [
             ResolvedRecord.KeptField(
                 path: "spec.clusterRef", lowering: "",
                 reason: "because \(route.cause) has moved the clients from \(wanted) to \(route.cluster); name "
-                    + "\(route.cluster) in the manifest")
+                    + "\(route.cluster) in the manifest, unless a migration is to take them back to \(wanted)")
         ]
         return result
     }

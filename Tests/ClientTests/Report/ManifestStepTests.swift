@@ -121,12 +121,15 @@ struct ManifestStepTests {
     @Test("A field that an apply would keep is named if the manifest sets it, or if it gives access")
     func named() {
         var own = ObjectMeta(name: "a")
-        let note: Value = ["f:spec": ["f:storage": ["f:quota": [:]], "f:tls": ["f:enabled": [:]]]]
+        let note: Value = [
+            "f:spec": ["f:storage": ["f:quota": [:]], "f:tls": ["f:enabled": [:]], "f:backup": ["f:copiedKey": [:]]]
+        ]
         own.managedFields = [
             ["manager": .string(ObjectMeta.applyManager), "fieldsV1": ["f:\(ObjectMeta.applyNote)": note]]
         ]
         let cases: [(Value, String)] = [
             (["storage": ["quota": "4Gi"]], #"set spec.storage.quota: "4Gi""#),
+            (["backup": ["copiedKey": "k"]], #"set spec.backup.copiedKey: "k""#),
             (["tls": ["enabled": true, "automatic": true]], "set spec.tls.enabled: true, spec.tls.automatic: true"),
             (["auth": ["roles": [["name": .string(String(repeating: "r", count: 200))]]]], "change spec.auth.roles"),
         ]

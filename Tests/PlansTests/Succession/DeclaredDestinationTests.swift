@@ -159,6 +159,7 @@ struct DeclaredDestinationTests {
         let resolved = EtcdGateway.resolved(manifest, replacing: gateway.document)
         #expect(try EtcdGateway(document: resolved.document).spec == gateway.spec)
         #expect(resolved.kept.map(\.path) == ["spec.clusterRef"])
+        #expect(resolved.kept.first?.notice().hasSuffix("unless a migration is to take them back to old") == true)
 
         var back = gateway
         back.point(to: "old", continuesHistory: false, cause: .user)
