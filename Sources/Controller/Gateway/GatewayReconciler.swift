@@ -67,6 +67,7 @@ struct GatewayReconciler: StageReconciler {
         case .askForRoom:
             facts.objections = try await reader.objections(to: gateway, on: facts.hosts)
             facts.formerPorts = await instances.formerPorts(of: gateway, on: facts.hosts.map(\.name))
+            facts.unanswered = Set(facts.hosts.map(\.name)).subtracting(facts.formerPorts.keys)
         case .allocatePorts(let sites):
             try await allocatePorts(at: sites, &facts)
             try Task.checkCancellation()

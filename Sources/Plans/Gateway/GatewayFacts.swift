@@ -39,6 +39,8 @@ package struct GatewayFacts: RoundFacts {
     package var objections: [String: String] = [:]
     /// The free ports that removed instances of the gateway have had, the latest first, by the name of the host.
     package var formerPorts: [String: [Int]] = [:]
+    /// The hosts that have not answered the request for former ports, and so may have some.
+    package var unanswered: Set<String> = []
     /// When the first certificate in the configuration expires.
     package var certificateExpires: Timestamp?
     /// What the analysis of the traffic has found.

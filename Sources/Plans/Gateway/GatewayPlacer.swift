@@ -40,6 +40,7 @@ package struct GatewayPlacer {
             let fitting = facts.hosts.filter { objection(to: $0, besides: taken) == nil }
             // Clients may still know the address of a removed instance.
             let known: [HostView] = fitting.filter { formerPort(on: $0, besides: sites) != nil }
+            if known.isEmpty, facts.hosts.contains(where: isAwaited) { break }
             guard let host = (known.isEmpty ? fitting : known).min(by: { order($0, taken) < order($1, taken) }) else {
                 break
             }
@@ -101,6 +102,12 @@ package struct GatewayPlacer {
             port == gateway.spec.port ?? port && !sites.contains { $0.host == host.name && $0.port == port }
                 && !gateway.status.instances.contains { $0.host == host.name && $0.port == port }
         }
+    }
+
+    /// Whether a host may still name a former port; one that stays silent must not keep the gateway from serving.
+    private func isAwaited(_ host: HostView) -> Bool {
+        facts.unanswered.contains(host.name) && (host.silentSince == nil || host.isExpected) && host.pod == nil
+            && misfit(of: host) == nil && !host.isTemporary && !host.isDrained && !host.isCordoned
     }
 
     private var hasLoopbackMembers: Bool {

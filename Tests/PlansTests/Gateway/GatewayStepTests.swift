@@ -95,6 +95,30 @@ struct GatewayStepTests {
         }
     }
 
+    @Test("A machine that misses the request for former ports is asked again, unless it stays silent or does not fit")
+    func unknownAddresses() {
+        let since: Timestamp = GatewayWorld().now
+        let table: [(waits: Bool, change: (inout HostView) -> Void)] = [
+            (true, { _ in }),
+            (true, { ($0.silentSince, $0.isExpected) = (since, true) }),
+            (false, { $0.silentSince = since }),
+            (false, { $0.isCordoned = true }),
+        ]
+        for row in table {
+            var world: GatewayWorld = GatewayWorld(replicas: 1)
+            world.facts.unanswered = ["c"]
+            world.change(host: "c", row.change)
+            world.settle()
+            #expect(world.places == (row.waits ? [] : ["a"]))
+            guard row.waits else { continue }
+            world.change(host: "c") { ($0.silentSince, $0.isExpected) = (nil, false) }
+            world.facts.unanswered = []
+            world.facts.formerPorts = ["c": [25002]]
+            world.settle()
+            #expect(world.gateway.status.endpoints == ["https://10.0.0.3:25002"])
+        }
+    }
+
     @Test("New instances go where clients and members reach them")
     func placing() {
         func onLoopback(_ world: inout GatewayWorld, provider: Provider) {

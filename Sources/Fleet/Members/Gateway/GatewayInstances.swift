@@ -122,9 +122,23 @@ package struct GatewayInstances: Sendable {
         return await withTaskGroup(of: (String, [Int]?).self) { group in
             for name in names {
                 guard let host = hosts[name], !hosts.isSilent(name) else { continue }
-                group.addTask { (name, try? await Self.within(Self.margin) { try await host.keptPorts(for: owner) }) }
+                group.addTask { (name, await Self.keptPorts(on: host, for: owner)) }
             }
             return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+        }
+    }
+
+    /// Nil if the host gives no answer.
+    ///
+    /// A host that refuses has no port to give: an agent of 1.3.0 keeps none, and one that cannot read its list
+    /// allocates none either.
+    private static func keptPorts(on host: any MemberHost, for owner: String) async -> [Int]? {
+        do {
+            return try await within(margin) { try await host.keptPorts(for: owner) }
+        } catch let error as HostError where error.code != .failed {
+            return nil
+        } catch {
+            return error is Overdue || error is CancellationError ? nil : []
         }
     }
 
