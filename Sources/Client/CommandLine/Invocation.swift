@@ -4,7 +4,9 @@ struct Invocation<Root: Command>: Sendable {
     var common = CommonOptions()
 
     static var options: [CommandOption<Invocation<Root>>] {
-        Root.options.map { $0.within(\.command) } + supplied + CommonOptions.options.map { $0.within(\.common) }
+        // A key path into a generic type is built anew each time that it is written.
+        let own: any WritableKeyPath<Self, Root> & Sendable = \.command
+        return Root.options.map { $0.within(own) } + supplied + CommonOptions.options.map { $0.within(\.common) }
     }
 
     /// The options without those that all commands, or all commands with a controller, share.

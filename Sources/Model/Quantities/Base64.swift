@@ -8,10 +8,12 @@ public enum Base64 {
     /// Decodes text, which may contain line breaks; nil if it is not base64.
     public static func decode(_ text: String) -> [UInt8]? {
         var digits: [UInt8] = Array(text.utf8)
-        digits.removeAll { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") }
+        for end in [UInt8(ascii: "\n"), UInt8(ascii: "\r")] where digits.position(of: end) != nil {
+            digits.removeAll { $0 == end }
+        }
         // The library accepts padding in wrong places, and then invents bytes: it reads "====" as one zero byte.
         guard let data = Data(base64Encoded: Data(digits)), digits.count == (data.count + 2) / 3 * 4,
-            digits[..<((data.count * 4 + 2) / 3)].allSatisfy({ $0 != UInt8(ascii: "=") })
+            digits.position(of: UInt8(ascii: "=")) ?? digits.count >= (data.count * 4 + 2) / 3
         else { return nil }
         return Array(data)
     }

@@ -72,22 +72,22 @@ public struct Timestamp: Sendable, Hashable, Comparable, CustomStringConvertible
         let date = CivilDate(secondsSinceEpoch: secondsSinceEpoch)
         var text: [UInt8] = []
         text.reserveCapacity(32)
-        func add(_ number: Int64, _ width: Int, then sign: Unicode.Scalar) {
-            text.append(contentsOf: repeatElement(UInt8(ascii: sign), count: width + 1))
-            var rest: Int64 = number
-            for place in 2...width + 1 {
-                text[text.count - place] = UInt8(ascii: "0") + UInt8(rest % 10)
-                rest /= 10
+        func add(_ number: Int64, from highest: Int64, then sign: Unicode.Scalar) {
+            var place: Int64 = highest
+            while place > 0 {
+                text.append(UInt8(ascii: "0") + UInt8(truncatingIfNeeded: number / place % 10))
+                place /= 10
             }
+            text.append(UInt8(ascii: sign))
         }
-        add(date.year, 4, then: "-")
-        add(date.month, 2, then: "-")
-        add(date.day, 2, then: "T")
-        add(date.hour, 2, then: ":")
-        add(date.minute, 2, then: ":")
-        add(date.second, 2, then: fractionDigits > 0 ? "." : "Z")
+        add(date.year, from: 1000, then: "-")
+        add(date.month, from: 10, then: "-")
+        add(date.day, from: 10, then: "T")
+        add(date.hour, from: 10, then: ":")
+        add(date.minute, from: 10, then: ":")
+        add(date.second, from: 10, then: fractionDigits > 0 ? "." : "Z")
         if fractionDigits > 0 {
-            add(nanosecondsSinceEpoch &- secondsSinceEpoch &* 1_000_000_000, 9, then: "Z")
+            add(nanosecondsSinceEpoch &- secondsSinceEpoch &* 1_000_000_000, from: 100_000_000, then: "Z")
             text.removeSubrange(20 + min(fractionDigits, 9)..<29)
         }
         return String(decoding: text, as: UTF8.self)

@@ -203,7 +203,7 @@ struct JSONParser {
         // The fast path: most strings have no escape sequences and are decoded in one step.
         position = Self.endOfPlainText(in: bytes, from: position)
         if current == UInt8(ascii: "\"") {
-            let text = try decodeText(bytes[start..<position])
+            let text = try decodeText(bytes.extracting(start..<position))
             position += 1
             return text
         }
@@ -212,7 +212,7 @@ struct JSONParser {
             switch byte {
             case UInt8(ascii: "\""):
                 position += 1
-                return try buffer.withUnsafeBufferPointer { (all) throws(JSONError) in try decodeText(all[...]) }
+                return try buffer.withUnsafeBufferPointer { (all) throws(JSONError) in try decodeText(all) }
             case UInt8(ascii: "\\"):
                 position += 1
                 try escape(into: &buffer)
@@ -225,15 +225,9 @@ struct JSONParser {
         throw error("a string is not closed")
     }
 
-    private func decodeText(_ slice: Slice<UnsafeBufferPointer<UInt8>>) throws(JSONError) -> String {
-        // ASCII is valid, and this form is much faster for short texts.
-        if slice.allSatisfy({ $0 < 0x80 }) {
-            return String(decoding: UnsafeBufferPointer(rebasing: slice), as: UTF8.self)
-        }
-        guard let text = String(validating: UnsafeBufferPointer(rebasing: slice), as: UTF8.self) else {
-            throw error("a string is not valid UTF-8")
-        }
-        return text
+    private func decodeText(_ part: UnsafeBufferPointer<UInt8>) throws(JSONError) -> String {
+        guard let text = try? UTF8Span(validating: part.span) else { throw error("a string is not valid UTF-8") }
+        return String(copying: text)
     }
 
     private mutating func escape(into buffer: inout [UInt8]) throws(JSONError) {

@@ -5,8 +5,9 @@ extension String {
     ///
     /// Nil for other bytes. That includes zero bytes, because UTF-16 without a mark passes as UTF-8.
     package init?(utf8File bytes: [UInt8]) {
-        guard !bytes.contains(0) else { return nil }
-        self.init(bytes: bytes.contains(0xEF) ? bytes.replacing("\n\u{FEFF}".utf8, with: [10]) : bytes, encoding: .utf8)
+        guard bytes.position(of: 0) == nil else { return nil }
+        let hasMark: Bool = bytes.position(of: 0xEF) != nil
+        self.init(bytes: hasMark ? bytes.replacing("\n\u{FEFF}".utf8, with: [10]) : bytes, encoding: .utf8)
     }
 
     /// The text without white space at its start and end.
