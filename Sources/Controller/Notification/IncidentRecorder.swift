@@ -39,6 +39,8 @@ actor IncidentRecorder: Component {
     /// Whether an outage from before a gap may not have been observed again.
     private var awaitsConfirmation: Bool = true
     private var isFailing: Bool = false
+    /// Whether news could not be judged, so that the next report of the fleet must show it.
+    private var hasMissedNews: Bool = false
 
     init(store: RecordStore, problems: ProblemBoard, events: EventRecorder, logger: Logger) {
         self.store = store
@@ -103,7 +105,7 @@ actor IncidentRecorder: Component {
                     }
                 }
             } catch {
-                continue
+                if !isListed { noteBlindness(error) }
             }
         } while await Self.pause()
     }
@@ -176,16 +178,28 @@ actor IncidentRecorder: Component {
             guard isListed else { continue }
             await confirmOutages()
             await judgeChanged()
-            let pause: Duration = IncidentPace.pause(clusters: clusterCount, hasNews: count != seen)
+            let hasNews: Bool = count != seen || hasMissedNews || watched.isBlind
+            let pause: Duration = IncidentPace.pause(clusters: clusterCount, hasNews: hasNews)
             if last.map({ ContinuousClock.now - $0 >= pause }) ?? true {
-                if let fleet = try? await problems.logged(hasNews: count != seen) {
-                    take(fleet)
-                    seen = count
+                do {
+                    if let fleet = try await problems.logged(hasNews: hasNews) {
+                        take(fleet)
+                        seen = count
+                    }
+                } catch {
+                    noteBlindness(error)
                 }
                 last = .now
             }
             count = events.changeCount
         }
+    }
+
+    /// Ends the watched time until a report of the fleet succeeds.
+    private func noteBlindness(_ error: any Error) {
+        guard !Task.isCancelled, !watched.isBlind else { return }
+        logger.warning("The fleet cannot be read, so this time counts as unknown", ["error": .describing(error)])
+        watched.note(isBlind: true)
     }
 
     private func confirmOutages() async {
@@ -208,7 +222,10 @@ actor IncidentRecorder: Component {
             }.keys)
         guard !due.isEmpty else { return }
         for name in due { changed[name] = nil }
-        guard let fleet = try? await problems.collect(only: due) else { return }
+        guard let fleet = try? await problems.collect(only: due) else {
+            hasMissedNews = true
+            return
+        }
         _ = pulse()
         // A cluster that was removed meanwhile has a later time.
         let present: Set<JournalSubject> = due.filter { judged[$0].map { $0 <= now } ?? true }
@@ -218,6 +235,8 @@ actor IncidentRecorder: Component {
 
     private func take(_ fleet: FleetProblems) {
         _ = pulse()
+        watched.note(isBlind: false)
+        hasMissedNews = false
         clusterCount = fleet.standings.count
         let recent: [JournalSubject: Timestamp] = judged.filter {
             $0.value > fleet.time - Self.readingTime && $0.value <= .now

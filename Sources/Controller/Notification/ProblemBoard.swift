@@ -17,6 +17,8 @@ actor ProblemBoard {
     private var behind: [Finding] = []
     private var lastStart: ContinuousClock.Instant = .now
     private var end = ContinuousClock.now
+    /// Whether the last collection has failed, so that `fleet` is from before it.
+    private var hasFailed: Bool = false
     /// The clusters of the last report that have findings of the report itself, such as a lost backup, or accepted ones.
     ///
     /// The reports of thousands of other clusters would only use memory.
@@ -45,7 +47,14 @@ actor ProblemBoard {
         let start = ContinuousClock.now
         // Callers that come meanwhile use the collection of before.
         end = start + Self.interval
-        var collected: FleetProblems = try await collect()
+        var collected: FleetProblems
+        do {
+            collected = try await collect()
+            hasFailed = false
+        } catch {
+            hasFailed = true
+            throw error
+        }
         // News can start a second collection, which may end first.
         guard start >= lastStart else { return fleet }
         lastStart = start
@@ -60,7 +69,7 @@ actor ProblemBoard {
     /// Without a notifier, none stays in memory between two rounds.
     func logged(hasNews: Bool) async throws -> FleetProblems? {
         guard fleet != nil else { return try await collect() }
-        if hasNews { end = .now }
+        if hasNews || hasFailed { end = .now }
         return try await current()
     }
 

@@ -9,10 +9,20 @@ package struct WatchedTime: Sendable {
 
     private var earlier: [TimeSpan] = []
     private var present: TimeSpan
+    /// Whether the controller runs, but cannot read the fleet; such time is not watched.
+    package private(set) var isBlind: Bool = false
 
     package init(at now: Timestamp) { present = TimeSpan(now, now) }
 
-    package var isDue: Bool { !earlier.isEmpty || present.duration >= Self.interval }
+    package var isDue: Bool { !earlier.isEmpty || !isBlind && present.duration >= Self.interval }
+
+    /// Begins or ends a blind time at the last pulse.
+    package mutating func note(isBlind: Bool) {
+        guard isBlind != self.isBlind else { return }
+        if isBlind { earlier.append(present) }
+        present = TimeSpan(present.end, present.end)
+        self.isBlind = isBlind
+    }
 
     /// Extends the time; returns the gap if the process was stopped or the clock was set.
     package mutating func pulse(at now: Timestamp) -> TimeSpan? {
@@ -21,7 +31,7 @@ package struct WatchedTime: Sendable {
             return nil
         }
         let gap: TimeSpan = TimeSpan(min(present.end, now), now)
-        earlier.append(present)
+        if !isBlind { earlier.append(present) }
         present = TimeSpan(now, now)
         return gap
     }
@@ -29,6 +39,7 @@ package struct WatchedTime: Sendable {
     /// The writes for the time since the last call; if they fail, that time stays Unknown.
     package mutating func takeWrites() -> [JournalWrite] {
         defer { (earlier, present) = ([], TimeSpan(present.end, present.end)) }
-        return (earlier + [present]).map { JournalWrite(.controller, .watched($0)) }
+        let spans: [TimeSpan] = isBlind ? earlier : earlier + [present]
+        return spans.map { JournalWrite(.controller, .watched($0)) }
     }
 }

@@ -230,6 +230,21 @@ struct IncidentTrackerTests {
         #expect(IncidentPace.pause(clusters: 10_000, hasNews: true) == .seconds(30))
     }
 
+    @Test("The time in which the fleet cannot be read is not watched, also across writes and a pause")
+    func blind() {
+        var watched = WatchedTime(at: Self.time(0))
+        var writes: [JournalWrite] = []
+        let rounds: [(Int64, Bool)] = [(5, true), (10, true), (60, true), (65, false), (70, false)]
+        for (second, isBlind) in rounds {
+            _ = watched.pulse(at: Self.time(second))
+            watched.note(isBlind: isBlind)
+            if isBlind { writes += watched.takeWrites() }
+        }
+        writes += watched.takeWrites()
+        let spans = [TimeSpan(Self.time(0), Self.time(5)), TimeSpan(Self.time(65), Self.time(70))]
+        #expect(writes == spans.map { JournalWrite(.controller, .watched($0)) })
+    }
+
     @Test("An accepted problem lasts as information, until it counts again or ends")
     func accepted() {
         var tracker = Self.fresh()
