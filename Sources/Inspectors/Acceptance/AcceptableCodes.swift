@@ -38,7 +38,7 @@ package enum AcceptableCodes {
     ]
 
     private static let ofOutages: Set<FindingCode> = [
-        "AlarmCorrupt", "AlarmNoSpace", "ClusterFailed", "ClusterQuorumLost", "ClusterUnreachable",
+        "AlarmCorrupt", "AlarmNoSpace", "ClusterFailed", "ClusterQuorumLost", "ClusterRestoring", "ClusterUnreachable",
         "MemberWithoutQuorum", "QuorumLost", "ReadsTimeOut",
     ]
 

@@ -123,6 +123,8 @@ public struct FindingCode: OpenName {
     public static let inspectionStale: FindingCode = "InspectionStale"
     /// The cluster could not be created or restored.
     public static let clusterFailed: FindingCode = "ClusterFailed"
+    /// The cluster serves no clients until its restore is complete; only the history and the log have this code.
+    public static let clusterRestoring: FindingCode = "ClusterRestoring"
     /// The cluster has no quorum, by its phase.
     public static let clusterQuorumLost: FindingCode = "ClusterQuorumLost"
     /// The cluster serves, but not all members do.

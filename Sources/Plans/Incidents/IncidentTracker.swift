@@ -126,7 +126,13 @@ package struct IncidentTracker: Sendable {
             return
         }
         guard let outages = Outage.all(of: cluster, migrations, at: now) else { return }
-        let seen: Timestamp = min(cluster.status.observedTime ?? now, now)
+        // The restore of a recovery continues the loss of the quorum.
+        let isRestoring: Bool = outages.first?.code == .clusterRestoring
+        if isRestoring, let lost = former.first(where: { $0.code == .clusterQuorumLost }) {
+            return subject.confirm(lost)
+        }
+        // No member is observed during a restore, and none ends without the controller.
+        let seen: Timestamp = isRestoring ? now : min(cluster.status.observedTime ?? now, now)
         // The controller sees the end of a process without a new observation.
         let turn: Timestamp = min(max(seen, cluster.status.conditions[.available]?.lastTransitionTime ?? seen), now)
         let isUnknown: Bool = outages.contains { $0.impact == .unknown }
@@ -159,8 +165,10 @@ package struct IncidentTracker: Sendable {
 
     /// Takes a status that may not be written: an outage that continues after a gap is no news to the store.
     package mutating func confirm(_ cluster: EtcdCluster, at now: Timestamp) {
+        let outages: [Outage] = Outage.all(of: cluster, [], at: now) ?? []
+        if outages.first?.code == .clusterRestoring { return observe(cluster, [], at: now) }
         guard let seen = cluster.status.observedTime, seen >= start.wholeSeconds else { return }
-        for outage in Outage.all(of: cluster, [], at: now) ?? [] {
+        for outage in outages {
             let id: Problem.ID = Problem.ID(
                 namespace: cluster.metadata.namespace, cluster: cluster.metadata.name, code: outage.code)
             subjects[id.subject]?.confirm(id)

@@ -22,10 +22,13 @@ struct Outage: Equatable {
     /// The outages during which a quorum answers.
     static let alarms: Set<FindingCode> = [.alarmNoSpace, .alarmCorrupt, .frozenByMigration]
 
-    var severity: Severity { code == .notObserved || code == .frozenByMigration ? .warning : .critical }
+    var severity: Severity {
+        code == .notObserved || code == .frozenByMigration || code == .clusterRestoring ? .warning : .critical
+    }
 
     /// The outages of a cluster; nil while its members start or stop on purpose, which begins and ends none.
     static func all(of cluster: EtcdCluster, _ migrations: [EtcdMigration], at now: Timestamp) -> [Outage]? {
+        if let restore = restore(of: cluster, at: now) { return [restore] }
         let isStopping: Bool = cluster.spec.hibernated && cluster.status.hibernation?.time != nil
         guard [.running, .standby, .degraded, .quorumLost, .unknown, .failed].contains(cluster.status.phase),
             cluster.metadata.deletionTimestamp == nil, !isStopping
@@ -44,6 +47,26 @@ struct Outage: Equatable {
             silence.work = DeclaredWork(on: cluster, migrations, at: now)?.name ?? "a planned restart"
         }
         return [silence] + outages
+    }
+
+    /// The outage of a cluster whose restore runs, is repeated or has failed.
+    ///
+    /// The destination of a migration has none, because its source serves the clients.
+    private static func restore(of cluster: EtcdCluster, at now: Timestamp) -> Outage? {
+        let phase: ClusterPhase = cluster.status.phase
+        guard phase == .restoring || phase == .failed, cluster.metadata.deletionTimestamp == nil,
+            let restore = cluster.status.restore, restore.phase != .succeeded,
+            cluster.isRecoveryBegun || cluster.spec.restore?.migrationRef == nil
+        else { return nil }
+        var outage: Outage = Outage(
+            code: .clusterRestoring, impact: .noWrites,
+            message: "the cluster serves no clients until its restore is complete", since: now)
+        if phase == .restoring, now - (restore.startTime ?? now) < DeclaredWork.limit {
+            outage.work = "the restore"
+        } else {
+            outage.message += ": \(restore.message)"
+        }
+        return outage
     }
 
     /// The outage of a cluster of which no member serves a linearizable read.

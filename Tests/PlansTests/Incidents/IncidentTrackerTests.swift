@@ -133,6 +133,26 @@ struct IncidentTrackerTests {
             ])
     }
 
+    @Test(
+        "A restore is a time without writes, also while it fails; a recovery continues the loss of the quorum",
+        arguments: [
+            (ClusterPhase.running, "ClusterRestoring NoWrites 10-90"),
+            (ClusterPhase.quorumLost, "ClusterQuorumLost NoQuorum 0-90"),
+        ])
+    func restores(before: ClusterPhase, expected: String) {
+        var tracker = Self.fresh()
+        tracker.observe(Self.cluster(0, before), [], at: Self.time(0))
+        let steps: [(Int64, ClusterPhase)] = [(10, .restoring), (40, .failed), (70, .restoring)]
+        for (second, phase) in steps {
+            let cluster = Self.cluster(0, phase) { ($0.restore, $0.clusterID) = (ClusterRestoreStatus(), "") }
+            tracker.observe(cluster, [], at: Self.time(second))
+        }
+        tracker.observe(Self.cluster(90, .running), [], at: Self.time(90))
+        let incidents = Self.incidents(&tracker)
+        #expect(Self.spans(incidents) == [expected])
+        #expect(incidents.last?.plannedWork == "")
+    }
+
     @Test("A new leader continues an open incident, and does not stretch one that ended in a gap")
     func resumed() {
         let stored = Incident(.clusterQuorumLost, .critical, "no quorum", start: Self.time(10), impact: .noQuorum)
