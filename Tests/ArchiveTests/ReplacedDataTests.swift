@@ -124,7 +124,7 @@ struct ReplacedDataTests {
     }
 
     @Test(
-        "Another history is found later if only the watch answered at first", arguments: [Fork.largeValue, .onlyBackup])
+        "Nothing of another history is stored while only the watch answers", arguments: [Fork.largeValue, .onlyBackup])
     func lateAnswer(fork: Fork) async throws {
         try await withLogSource { source in
             try await source.client.put("a", "former")
@@ -136,9 +136,15 @@ struct ReplacedDataTests {
             }
             try await replaceData(of: source)
             try await source.client.put("b", "other")
-            let isSilent = Mutex(false)
+            let segments = try await source.log.segments()
+            let refusals = Mutex(0)
             var client = source.client
-            client.isBarred = { _ in isSilent.withLock { $0 } }
+            client.isBarred = { _ in
+                refusals.withLock { (left: inout Int) -> Bool in
+                    left -= 1
+                    return left >= 0
+                }
+            }
             let members = EtcdEndpoints(client, [])
             var options = ChangeLogRecorder.Options()
             options.interval = .milliseconds(20)
@@ -147,14 +153,29 @@ struct ReplacedDataTests {
             let error = await #expect(throws: ArchiveError.self) {
                 try await ChangeFeed.with(members, after: end, care: options.care) { feed in
                     try await eventually("the watch is established") { feed.isEstablished }
-                    isSilent.withLock { $0 = true }
+                    refusals.withLock { $0 = 30 }
                     try await source.client.put("b", "later")
-                    try await recorder.run(feed, after: end) { progress in
-                        if progress.revision > end { isSilent.withLock { $0 = false } }
-                    }
+                    try await recorder.run(feed, after: end) { _ in }
                 }
             }
             #expect(error?.lostRevision == end)
+            #expect(try await source.log.segments() == segments)
+        }
+    }
+
+    @Test("Changes that wait for the confirmation of their connection stay for the next reader")
+    func waitingChanges() async throws {
+        try await withLogSource { source in
+            let members = EtcdEndpoints(source.client, [])
+            try await ChangeFeed.with(members, after: source.base, care: MemberCare()) { feed in
+                try await source.client.put("a", "1")
+                await #expect(throws: CancellationError.self) {
+                    _ = try await feed.nextConfirmed(
+                        after: source.base, by: { throw CancellationError() }, unless: { _ in true })
+                }
+                let batch = try await feed.nextConfirmed(after: source.base, by: {}, unless: { _ in true })
+                #expect(batch.revision == source.base + 1)
+            }
         }
     }
 

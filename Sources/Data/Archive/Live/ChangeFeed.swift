@@ -42,6 +42,8 @@ public final class ChangeFeed: Sendable {
     private struct Shortcut {
         var after: Int64
         let take: @Sendable (inout ChangeBatch) throws -> Bool
+        /// Whether the first changes of each connection are left to the reader's own task.
+        var confirmsConnections: Bool = false
     }
 
     private struct State {
@@ -49,6 +51,8 @@ public final class ChangeFeed: Sendable {
         /// The last revision that a shortcut has taken.
         var handedOver: Int64 = 0
         var connections: Int = 0
+        /// The revisions after which a connection has begun, until the reader has taken a later one.
+        var resumptions: Set<Int64> = []
         /// The batches for the reader, the oldest one last.
         var ready: [ChangeBatch] = []
         var end: (any Error)?
@@ -56,6 +60,9 @@ public final class ChangeFeed: Sendable {
         var watch: Watch?
         var position: Position = Position(received: 0)
         var isCatchingUp: Bool = false
+
+        /// Whether a batch that the reader has not taken has the first changes of a connection.
+        func isResumed(upTo revision: Int64) -> Bool { resumptions.contains { $0 < revision } }
     }
 
     /// The size of a batch from a snapshot, in bytes.
@@ -172,6 +179,28 @@ public final class ChangeFeed: Sendable {
         return try await next()
     }
 
+    /// Like `next(after:unless:)`, but the first changes of each connection wait until `confirm` has returned.
+    ///
+    /// They stay in the feed if it throws, so that a cancelled reader loses none.
+    func nextConfirmed(
+        after revision: Int64, by confirm: () async throws -> Void,
+        unless take: @escaping @Sendable (inout ChangeBatch) throws -> Bool
+    ) async throws -> ChangeBatch {
+        state.withLock { $0.shortcut = Shortcut(after: revision, take: take, confirmsConnections: true) }
+        defer { state.withLock { $0.shortcut = nil } }
+        while true {
+            // The last batches arrive before the end.
+            let end: (any Error)? = state.withLock { $0.end }
+            if let last: Int64 = state.withLock({ $0.ready.last?.revision }) {
+                if state.withLock({ $0.isResumed(upTo: last) }) { try await confirm() }
+                if let batch = nextIfHere() { return batch }
+            }
+            if let end { throw end }
+            try Task.checkCancellation()
+            await arrived.wait()
+        }
+    }
+
     /// Waits for the next batch, which has at least one event.
     ///
     /// - Throws: `EtcdError`, with `compacted` if etcd no longer has the changes; `SnapshotFailure`;
@@ -215,6 +244,9 @@ public final class ChangeFeed: Sendable {
     /// The next batch if it has already arrived.
     public func nextIfHere() -> ChangeBatch? {
         let (batch, isLast): (ChangeBatch?, Bool) = state.withLock { ($0.ready.popLast(), $0.ready.isEmpty) }
+        if let revision: Int64 = batch?.revision {
+            state.withLock { state in state.resumptions = state.resumptions.filter { $0 >= revision } }
+        }
         if batch != nil, isLast { taken.wake() }
         return batch
     }
@@ -269,9 +301,9 @@ public final class ChangeFeed: Sendable {
     /// Gives a batch to a reader that has all changes before it; returns whether the reader has taken it.
     private func handOver(_ batch: inout ChangeBatch, after revision: Int64) throws -> Bool {
         try state.withLock { (state: inout State) throws -> Bool in
-            guard let shortcut = state.shortcut, shortcut.after == revision, try shortcut.take(&batch) else {
-                return false
-            }
+            guard let shortcut = state.shortcut, shortcut.after == revision else { return false }
+            if shortcut.confirmsConnections, state.isResumed(upTo: batch.revision) { return false }
+            guard try shortcut.take(&batch) else { return false }
             state.shortcut?.after = batch.revision
             state.handedOver = batch.revision
             return true
@@ -367,6 +399,7 @@ public final class ChangeFeed: Sendable {
         let head: Head = Head(member: member, header: try await member.range(request).header, time: .now)
         let received: Int64 = state.withLock { state in
             state.connections += 1
+            state.resumptions.insert(state.position.received)
             state.position.member = member
             state.position.lag.noteConnection()
             state.position.caughtUpThrough = max(state.position.caughtUpThrough, head.header.revision)

@@ -112,12 +112,15 @@ public struct ChangeLogRecorder: Sendable {
         let knownAt: Timestamp? = [end?.time, options.knownAt].compactMap(\.self).max()
         let pending = PendingSegment(
             of: log.cluster, clusterID: clusterID, after: revision, knownAt: knownAt, limit: options.segmentSize,
-            stamp: log.stamp, marks: log.marks)
+            stamp: log.stamp, marks: log.marks, tail: tail)
+        let backup: BackupTail = BackupTail()
         unstored.follow(pending)
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 while true {
-                    var batch: ChangeBatch = try await feed.next(after: pending.through) { [clusterID] batch in
+                    var batch: ChangeBatch = try await feed.nextConfirmed(after: pending.through) {
+                        try await confirm(pending, of: feed, backup)
+                    } unless: { [clusterID] batch in
                         guard batch.header.clusterID == clusterID, pending.hasRoom else { return false }
                         try pending.add(&batch)
                         return true
@@ -127,7 +130,7 @@ public struct ChangeLogRecorder: Sendable {
                     try await pending.waitForRoom()
                 }
             }
-            group.addTask { try await store(pending, of: feed, behind: tail, report) }
+            group.addTask { try await store(pending, of: feed, behind: tail, backup, report) }
             defer { group.cancelAll() }
             try await group.next()
         }
@@ -170,12 +173,30 @@ public struct ChangeLogRecorder: Sendable {
         }
     }
 
+    /// Returns when a member has the last received changes, so that those of a new connection continue them.
+    ///
+    /// The member has just sent changes, and needs no quorum for this, so the answer normally comes at once.
+    private func confirm(_ pending: PendingSegment, of feed: ChangeFeed, _ backup: BackupTail) async throws {
+        if pending.tail.isEmpty, options.isResumed || feed.connections > 1 {
+            // A large backup takes long, and the recorder is not stuck meanwhile.
+            pending.isHolding = true
+            defer { pending.isHolding = false }
+            let found: StoredTail = await backup.read(upTo: pending.through, beside: log, options.care)
+            try Task.checkCancellation()
+            pending.tail = found
+        }
+        while try await pending.tail.confirm(at: members, preferring: feed.watched, of: log.cluster) == .unanswered {
+            try await Task.sleep(for: RecorderPace.headStart)
+        }
+    }
+
     private func requireOwn(_ batch: ChangeBatch) throws {
         guard batch.header.clusterID == clusterID else { throw foreign(batch.header.clusterID) }
     }
 
     private func store(
-        _ pending: PendingSegment, of feed: ChangeFeed, behind tail: StoredTail, _ report: @Sendable (Progress) -> Void
+        _ pending: PendingSegment, of feed: ChangeFeed, behind tail: StoredTail, _ backup: BackupTail,
+        _ report: @Sendable (Progress) -> Void
     ) async throws {
         var leases = LeaseNotes(care: options.care)
         var memberNotes: MemberNotes = MemberNotes()
@@ -184,7 +205,7 @@ public struct ChangeLogRecorder: Sendable {
         var tail: StoredTail = tail
         var doubt: HistoryDoubt = HistoryDoubt()
         // The end of the log before the first segment that was stored without the members' answer. Later changes prove
-        // nothing, because they may belong to another history.
+        // nothing, because a proxy can keep the connection while the members get another history.
         var unconfirmed: (tail: StoredTail, revision: Int64)?
         let start: Timestamp = .now
         var rest: Duration = options.firstInterval ?? options.interval
@@ -215,7 +236,8 @@ public struct ChangeLogRecorder: Sendable {
                 : try await BlockingTask.run { pending.take(at: time, reached: reached) }
             doubt.note(answer?.position, connections: feed.connections)
             if let answer, let former = unconfirmed {
-                let end: StoredTail = former.tail.isEmpty ? await backupTail(upTo: former.revision, log) : former.tail
+                var end: StoredTail = former.tail
+                if end.isEmpty { end = await backup.read(upTo: former.revision, beside: log, options.care) }
                 let found: StoredTail.Answer = try await end.confirm(
                     at: members, preferring: answer.member, of: log.cluster)
                 unconfirmed = found == .unanswered ? (end, former.revision) : nil
@@ -252,7 +274,7 @@ public struct ChangeLogRecorder: Sendable {
                 // If no member answers, these may be the last changes of the cluster, and they are stored at once.
                 var found: StoredTail.Answer = .unanswered
                 if let answer {
-                    if tail.isEmpty { tail = await backupTail(upTo: segment.name.after, log) }
+                    if tail.isEmpty { tail = await backup.read(upTo: segment.name.after, beside: log, options.care) }
                     found = try await tail.confirm(at: members, preferring: answer.member, of: log.cluster)
                 }
                 if found == .unanswered, unconfirmed == nil { unconfirmed = (tail, segment.name.after) }
@@ -270,13 +292,6 @@ public struct ChangeLogRecorder: Sendable {
             }
             report(progress)
         }
-    }
-
-    /// A cluster that has been idle since its backup shows its history only there.
-    private func backupTail(upTo revision: Int64, _ log: ChangeLog) async -> StoredTail {
-        await StoredTail.ofBackup(
-            upTo: revision, of: log.cluster,
-            in: BackupArchive(storage: log.storage, scratch: options.care.scratch, keys: log.keys))
     }
 
     /// Says how far the log is behind; nil if no member answers.

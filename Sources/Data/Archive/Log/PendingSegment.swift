@@ -38,18 +38,21 @@ final class PendingSegment: Sendable {
     private let marks: MarkPrints
     private let limit: Int
     private let state: Mutex<State>
+    private let received: Mutex<StoredTail>
+    private let holding: Mutex<Bool> = Mutex(false)
     private let grown = Wakeup()
     private let taken = Wakeup()
 
     init(
         of cluster: ClusterIncarnation, clusterID: ClusterID, after: Int64, knownAt: Timestamp?, limit: Int,
-        stamp: WriterStamp? = nil, marks: MarkPrints = MarkPrints()
+        stamp: WriterStamp? = nil, marks: MarkPrints = MarkPrints(), tail: StoredTail = StoredTail()
     ) {
         self.cluster = cluster
         self.clusterID = clusterID
         self.stamp = stamp
         self.marks = marks
         self.limit = limit
+        received = Mutex(tail)
         state = Mutex(
             State(
                 writer: LogSegmentWriter(of: cluster, clusterID: clusterID, after: after, stamp: stamp, marks: marks),
@@ -58,6 +61,18 @@ final class PendingSegment: Sendable {
 
     /// The last received revision.
     var through: Int64 { state.withLock { $0.writer.through } }
+
+    /// The last received changes, whether they are stored or not.
+    var tail: StoredTail {
+        get { received.withLock { $0 } }
+        set { received.withLock { $0 = newValue } }
+    }
+
+    /// Whether further changes wait in the feed for a reading of the storage.
+    var isHolding: Bool {
+        get { holding.withLock { $0 } }
+        set { holding.withLock { $0 = newValue } }
+    }
 
     /// The last time at which all changes were received; nil if that is unknown.
     var knownAt: Timestamp? { state.withLock { $0.knownAt } }
@@ -102,6 +117,7 @@ final class PendingSegment: Sendable {
                 guard count == eventCount else { return }
                 state.tail.add(KeyValue(event.keyValue), isDeletion: event.kind != .put)
             }
+            tail = tail.followed(by: state.tail)
             state.writer.endRevision()
             state.times?.last = time
             if batch.revision >= batch.caughtUpThrough { state.knownAt = time }

@@ -29,7 +29,9 @@ public final class UnstoredChanges: Sendable {
     public var through: Int64? { state.withLock { $0.pending }?.through }
 
     /// Whether all received changes are stored.
-    public var isEmpty: Bool { state.withLock { ($0.pending?.through ?? 0) <= $0.stored } }
+    public var isEmpty: Bool {
+        state.withLock { ($0.pending?.through ?? 0) <= $0.stored && $0.pending?.isHolding != true }
+    }
 
     /// Forgets the recorder, whose changes must be stored.
     public func reset() { state.withLock { $0 = State() } }
