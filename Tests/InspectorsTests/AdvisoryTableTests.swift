@@ -25,8 +25,8 @@ struct AdvisoryTableTests {
 
     @Test("Every entry has releases, a summary in sentences, and conditions that can be judged")
     func entries() {
-        #expect(AdvisoryTable.all.count == 114)
-        #expect(Set(AdvisoryTable.all.map(\.id)).count == 114)
+        #expect(AdvisoryTable.all.count == 120)
+        #expect(Set(AdvisoryTable.all.map(\.id)).count == 120)
         for advisory in AdvisoryTable.all {
             #expect(!advisory.releases.isEmpty, "\(advisory.id)")
             #expect(advisory.summary.hasSuffix("."), "\(advisory.id)")
@@ -83,6 +83,10 @@ struct AdvisoryTableTests {
         for line in ReleaseLine.all where line.isSupported {
             let found = AdvisoryTable.defects(of: line.newest, in: AdvisoryUse())
             #expect(!found.contains { $0.advisory.releases(around: line.newest)?.fixed != nil })
+            // A remedy that names the newest release must not lead to one before a known fix.
+            for releases in AdvisoryTable.all.flatMap(\.releases) where releases.first.line == line.newest.line {
+                #expect((releases.fixed ?? line.newest) <= line.newest)
+            }
             #expect(line.leastForNext.line == line.newest.line && line.leastForNext <= line.newest)
         }
     }
@@ -125,11 +129,12 @@ struct AdvisoryTableTests {
             "3.5.1",
             """
             CVE-2023-44487 CVE-2026-33186 backend-closed-at-start check-names-wrong-member crash-during-defrag
-            defrag-error-panic deleted-keys-still-read header-read-without-limit health-exclude-only-once
-            index-not-atomic index-overwritten-after-snapshot messages-for-another-member
-            no-add-while-one-is-down old-leader-revokes-leases peer-follows-redirects peer-lease-body-unbounded
-            renew-confirms-dead-lease revision-drops-after-compaction-crash snapshot-directory-not-synced
-            snapshot-while-defrag stale-linearizable-reads watcher-count-negative
+            defrag-directory-not-synced defrag-error-panic deleted-keys-still-read header-read-without-limit
+            health-exclude-only-once index-not-atomic index-overwritten-after-snapshot
+            messages-for-another-member no-add-while-one-is-down old-leader-revokes-leases
+            peer-follows-redirects peer-lease-body-unbounded removed-leader-stale-read renew-confirms-dead-lease
+            revision-drops-after-compaction-crash snapshot-directory-not-synced snapshot-while-defrag
+            stale-linearizable-reads watcher-count-negative
             """,
             possible: """
                 catching-up-watchers-block-writes many-watchers-exhaust-memory negative-lease-id
@@ -142,8 +147,9 @@ struct AdvisoryTableTests {
         Case(
             "3.5.26",
             """
-            CVE-2026-33186 check-names-wrong-member header-read-without-limit no-add-while-one-is-down
-            peer-lease-body-unbounded snapshot-directory-not-synced stale-linearizable-reads
+            CVE-2026-33186 check-names-wrong-member defrag-directory-not-synced header-read-without-limit
+            no-add-while-one-is-down peer-lease-body-unbounded removed-leader-stale-read
+            snapshot-directory-not-synced stale-linearizable-reads
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -153,9 +159,10 @@ struct AdvisoryTableTests {
         Case(
             "3.5.26",
             """
-            CVE-2026-33186 CVE-2026-33343 CVE-2026-33413 CVE-2026-44283 CVE-2026-73499 check-names-wrong-member
+            CVE-2026-33186 CVE-2026-33343 CVE-2026-33413 CVE-2026-44283 CVE-2026-73499 alarm-skips-permissions
+            check-names-wrong-member defrag-directory-not-synced empty-range-end-bypass
             header-read-without-limit no-add-while-one-is-down peer-lease-body-unbounded
-            snapshot-directory-not-synced stale-linearizable-reads
+            removed-leader-stale-read snapshot-directory-not-synced stale-linearizable-reads
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -167,8 +174,8 @@ struct AdvisoryTableTests {
         Case(
             "3.6.10",
             """
-            check-names-wrong-member header-read-without-limit no-add-while-one-is-down peer-lease-body-unbounded
-            snapshot-directory-not-synced
+            check-names-wrong-member defrag-directory-not-synced header-read-without-limit
+            no-add-while-one-is-down peer-lease-body-unbounded snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -178,8 +185,8 @@ struct AdvisoryTableTests {
         Case(
             "3.6.10",
             """
-            CVE-2026-73500 crl-bypass header-read-without-limit no-add-while-one-is-down
-            peer-lease-body-unbounded snapshot-directory-not-synced
+            CVE-2026-73500 crl-bypass defrag-directory-not-synced header-read-without-limit
+            no-add-while-one-is-down peer-lease-body-unbounded snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -202,7 +209,8 @@ struct AdvisoryTableTests {
         Case(
             "3.5.33",
             """
-            check-names-wrong-member snapshot-directory-not-synced
+            check-names-wrong-member defrag-directory-not-synced removed-leader-stale-read
+            snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -212,7 +220,7 @@ struct AdvisoryTableTests {
         Case(
             "3.6.14",
             """
-            check-names-wrong-member snapshot-directory-not-synced
+            check-names-wrong-member defrag-directory-not-synced snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -222,7 +230,7 @@ struct AdvisoryTableTests {
         Case(
             "3.7.1",
             """
-            snapshot-directory-not-synced
+            defrag-directory-not-synced snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory

@@ -39,11 +39,11 @@ struct VersionSurveyTests {
         #expect(old.isUnsupported && overview.best == "3.4.23")
 
         let upgrade = try #require(old.upgrade)
-        let after = AdvisoryTable.defects(of: EtcdVersion(3, 5, 33), in: use).map(\.advisory.id)
-        #expect(upgrade.to == "3.5.33" && !upgrade.isAvailable && upgrade.remaining == after.count)
+        let after = AdvisoryTable.defects(of: EtcdVersion(3, 5, 37), in: use).map(\.advisory.id)
+        #expect(upgrade.to == "3.5.37" && !upgrade.isAvailable && upgrade.remaining == after.count)
         #expect(upgrade.ends > 0 && upgrade.ends == before.count { !after.contains($0.advisory.id) })
-        #expect(upgrade.commands.first?.contains("etcd-v3.5.33-linux-arm64.tar.gz --sums ") == true)
-        #expect(upgrade.commands.last == "lodestone upgrade c0 --to 3.5.33 --dry-run -n shop")
+        #expect(upgrade.commands.first?.contains("etcd-v3.5.37-linux-arm64.tar.gz --sums ") == true)
+        #expect(upgrade.commands.last == "lodestone upgrade c0 --to 3.5.37 --dry-run -n shop")
 
         let imported = VersionSurvey().overview(of: [Self.cluster("k8s", "3.5.1", isImported: true)])
         #expect(imported.releases[0].upgrade?.commands == [])

@@ -48,6 +48,9 @@ struct AdvisoryList: Structure {
         let count = "\(advisories.count) known \(advisories.count == 1 ? "defect" : "defects")"
         guard !version.isEmpty else { return "All versions of etcd: \(count)." }
         guard let isSupported else { return "etcd \(version) is newer than this list; its defects are unknown." }
+        if isSupported, let release = EtcdVersion(version), let line = ReleaseLine.of(release), release > line.newest {
+            return "etcd \(version): \(count). It is newer than this list, so it can have others, or have fixed some."
+        }
         let advice = recommended == version ? "It is the newest release of its line." : "Upgrade to \(recommended)."
         return "etcd \(version): \(count). \(isSupported ? "" : "Its line gets no fixes any more. ")\(advice)"
     }

@@ -150,6 +150,10 @@ extension AdvisoryTable {
         CVE-2026-73500 security 3.3.0- 3.4.0- 3.5.0-3.5.33 3.6.0-3.6.14 3.7.0-3.7.1 if tls=client
           Connections that never finish their TLS handshake stay open and use up the resources of the server.
           > Allow only known clients to connect to the ports.
+        empty-range-end-bypass security 3.5.0-3.5.37 3.6.0-3.6.18 3.7.0-3.7.5 if auth
+          A request with an empty range end reaches all later keys, but needs only the permission for its first key.
+        gateway-uses-own-name security 3.5.0- 3.6.0- 3.7.0- if auth tls=client
+          A request through the JSON gateway without the header Accept runs as the user of the gateway's certificate.
         crl-bypass security 3.4.25- 3.5.8-3.5.32 3.6.0-3.6.13 if tls=client
         & allflags=listen-client-http-urls,client-crl-file
           With separate HTTP listeners, the gRPC port accepts revoked certificates.

@@ -6,9 +6,21 @@ extension AdvisoryTable {
           > Let etcd choose the IDs of leases.
         half-written-last-record start-failure 3.5.5-3.5.7 on power-loss crash
           A member does not start if a power failure interrupted the write of its last log entry.
-        snapshot-directory-not-synced data-loss 3.3.0- 3.4.0- 3.5.0- 3.6.0- 3.7.0- on power-loss
+        snapshot-directory-not-synced data-loss 3.3.0- 3.4.0- 3.5.0-3.5.35 3.6.0-3.6.15 3.7.0-3.7.2 on power-loss
           After a power failure, a snapshot file that etcd reported as stored can be missing.
           > Run the members on separate power supplies.
+        defrag-directory-not-synced data-loss 3.5.0-3.5.37 3.6.0-3.6.18 3.7.0-3.7.5 on power-loss
+          A power failure after a defragmentation can undo the replacement of the database file.
+          > Run the members on separate power supplies.
+        alarm-skips-permissions security 3.5.0-3.5.36 if auth
+          While the alarm NOSPACE or CORRUPT is active, permissions are not always checked.
+        removed-leader-stale-read inconsistency 3.5.0-3.5.36 if least-members=2
+          A leader that has removed itself can answer a linearizable read with old data.
+          > Move the leadership before you remove the leader.
+        force-new-cluster-behind-database start-failure 3.5.0-3.5.36 3.6.0-3.6.17 3.7.0-3.7.4 if
+        & flags=force-new-cluster on force-new-cluster
+          After --force-new-cluster, a member whose database is ahead of its write-ahead log no longer starts.
+          > Restore a backup instead.
         srv-trailing-dot start-failure 3.5.3-3.5.4 if flags=discovery-srv tls=peer on restart
           Names from DNS SRV records end with a dot and do not match the certificates.
         close-deadlock-at-start deadlock 3.4.25-3.4.36 3.5.8-3.5.18 on restart

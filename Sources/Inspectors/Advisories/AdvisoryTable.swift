@@ -1,6 +1,6 @@
 public import Model
 
-/// The known defects of etcd 3.3 to 3.7, as of August 2026.
+/// The known defects of etcd 3.3 to 3.7, as of December 2026.
 ///
 /// The table is text, so that it stays short and easy to compare with release notes. Each defect begins with a line of
 /// its name, its kind and the affected releases: `3.5.0-3.5.3` is fixed in 3.5.3, and `3.5.0-` has no fix. After `if`

@@ -1,6 +1,6 @@
 public import Model
 
-/// A minor version of etcd and its releases, as of August 2026.
+/// A minor version of etcd and its releases, as of December 2026.
 public struct ReleaseLine: Sendable, Equatable {
     public let newest: EtcdVersion
     /// Whether it still gets fixes.
@@ -13,9 +13,9 @@ public struct ReleaseLine: Sendable, Equatable {
         ReleaseLine(newest: EtcdVersion(3, 3, 27), isSupported: false, leastForNext: EtcdVersion(3, 3, 0)),
         ReleaseLine(newest: EtcdVersion(3, 4, 45), isSupported: false, leastForNext: EtcdVersion(3, 4, 0)),
         // Before 3.5.26, removed members can return with 3.6, and promoted ones can lose their vote.
-        ReleaseLine(newest: EtcdVersion(3, 5, 33), isSupported: true, leastForNext: EtcdVersion(3, 5, 26)),
-        ReleaseLine(newest: EtcdVersion(3, 6, 14), isSupported: true, leastForNext: EtcdVersion(3, 6, 11)),
-        ReleaseLine(newest: EtcdVersion(3, 7, 1), isSupported: true, leastForNext: EtcdVersion(3, 7, 0)),
+        ReleaseLine(newest: EtcdVersion(3, 5, 37), isSupported: true, leastForNext: EtcdVersion(3, 5, 26)),
+        ReleaseLine(newest: EtcdVersion(3, 6, 18), isSupported: true, leastForNext: EtcdVersion(3, 6, 11)),
+        ReleaseLine(newest: EtcdVersion(3, 7, 5), isSupported: true, leastForNext: EtcdVersion(3, 7, 0)),
     ]
 
     /// The nearest minor version that gets fixes, for a release that gets none; nil if the release gets them.

@@ -28,7 +28,7 @@ struct EtcdCommandTests {
             #expect(loaded.output.hasPrefix("wrote 3000 keys ("))
             // The only warnings are about the age of etcd 3.4.23.
             let check = try await run("check --endpoints \(endpoint)", .findings)
-            #expect(check.output.ranges(of: "WARNING").count == 2 && check.output.contains("to etcd 3.5.33"))
+            #expect(check.output.ranges(of: "WARNING").count == 2 && check.output.contains("to etcd 3.5.37"))
             for part in [
                 "Leader", "Health  Healthy", "Consistency  Consistent", " 3001 ", "Findings      none", "HASH",
             ] {

@@ -8,7 +8,7 @@ struct CheckupSituations {
         var slow = ""
         var rising: [String] = []
         var values: [String: Double] = [:]
-        var version = "3.5.33"
+        var version = "3.5.37"
         var flags: [String] = []
         var growth: Int64 = 0
         var size: Int64 = 10 << 20
@@ -121,7 +121,7 @@ struct CheckupSituations {
             let used = (8 << 20) + trouble.growth * round
             member.status = .answered(
                 StatusSample(
-                    clusterID: 7, memberID: MemberID(UInt64(number)), version: number == 1 ? trouble.version : "3.5.33",
+                    clusterID: 7, memberID: MemberID(UInt64(number)), version: number == 1 ? trouble.version : "3.5.37",
                     leader: 1,
                     raftTerm: 2, raftIndex: 10, raftAppliedIndex: 10, revision: trouble.revision,
                     dbSize: max(trouble.size, used),

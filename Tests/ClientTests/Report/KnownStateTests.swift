@@ -63,7 +63,9 @@ struct KnownStateTests {
     func advisories() throws {
         let version = EtcdVersion(3, 4, 23)
         let all = AdvisoryList(of: version)
-        #expect(all.lines(Paint(isEnabled: false)).first?.hasSuffix("no fixes any more. Upgrade to 3.5.33.") == true)
+        #expect(all.lines(Paint(isEnabled: false)).first?.hasSuffix("no fixes any more. Upgrade to 3.5.37.") == true)
+        let unlisted = AdvisoryList(of: EtcdVersion(3, 7, 99)).lines(Paint(isEnabled: false))
+        #expect(unlisted.first?.contains("newer than this list") == true)
         #expect(all.advisories.first { $0.id == "snapshot-while-defrag" }?.fixedIn == ["3.4.38"])
         func hasFlawOfUsers(_ list: AdvisoryList) -> Bool? {
             list.advisories.first { $0.id == "CVE-2026-33413" }?.isCertain

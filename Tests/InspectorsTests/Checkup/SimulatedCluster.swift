@@ -26,7 +26,7 @@ struct SimulatedCluster {
     var memory = CheckupMemory()
     var findings: [Finding] = []
 
-    init(_ count: Int = 3, version: String = "3.5.33") {
+    init(_ count: Int = 3, version: String = "3.5.37") {
         members = (1...count).map { number in
             var member = Member(
                 status: StatusSample(

@@ -24,11 +24,11 @@ struct VersionCheckTests {
     @Test(
         "An unsupported line and a grave defect that a patch fixes are findings with the version to take",
         arguments: [
-            ("3.4.23", 3, ["VersionUnsupported Warning 3.5.33", "VersionDefective Warning 3.5.33"]),
-            ("3.4.45", 3, ["VersionUnsupported Warning 3.5.33"]), ("3.3.27", 1, ["VersionUnsupported Warning 3.4.45"]),
-            ("3.2.1", 1, ["VersionUnsupported Warning 3.3.27"]), ("3.5.4", 1, ["VersionDefective Warning 3.5.33"]),
-            ("3.5.16", 3, ["VersionDefective Warning 3.5.33"]), ("3.5.16", 1, ["VersionDefective Info 3.5.33"]),
-            ("3.6.4", 3, ["VersionDefective Warning 3.6.14"]), ("3.5.30", 3, []), ("3.7.1", 3, []), ("3.8.0", 3, []),
+            ("3.4.23", 3, ["VersionUnsupported Warning 3.5.37", "VersionDefective Warning 3.5.37"]),
+            ("3.4.45", 3, ["VersionUnsupported Warning 3.5.37"]), ("3.3.27", 1, ["VersionUnsupported Warning 3.4.45"]),
+            ("3.2.1", 1, ["VersionUnsupported Warning 3.3.27"]), ("3.5.4", 1, ["VersionDefective Warning 3.5.37"]),
+            ("3.5.16", 3, ["VersionDefective Warning 3.5.37"]), ("3.5.16", 1, ["VersionDefective Info 3.5.37"]),
+            ("3.6.4", 3, ["VersionDefective Warning 3.6.18"]), ("3.5.30", 3, []), ("3.7.1", 3, []), ("3.8.0", 3, []),
         ] as [(String, Int, [String])])
     func findings(version: String, members: Int, expected: [String]) {
         let found = Self.judge(Array(repeating: version, count: members)).findings.map { finding in
@@ -43,8 +43,8 @@ struct VersionCheckTests {
         arguments: [
             ("3.4.23", ["3.5.16", "3.5.30"], ["3.5.30", "3.5.30"]),
             ("3.4.23", ["3.4.45", "3.5.33"], ["3.5.33", "3.5.33"]),
-            ("3.4.23", ["3.5.16"], ["add 3.5.33", "add 3.5.33"]), ("3.5.16", ["3.5.30", "3.6.14"], ["3.5.30"]),
-            ("3.5.16", ["3.6.14"], ["add 3.5.33"]),
+            ("3.4.23", ["3.5.16"], ["add 3.5.37", "add 3.5.37"]), ("3.5.16", ["3.5.30", "3.6.14"], ["3.5.30"]),
+            ("3.5.16", ["3.6.14"], ["add 3.5.37"]),
         ] as [(String, [String], [String])])
     func installed(running: String, others: [String], expected: [String]) {
         var cluster = SimulatedCluster(version: running)

@@ -35,7 +35,7 @@ struct UpgradePathTests {
         arguments: [
             ("3.5.30 3.5.30", "3.4.23", "3.4.23 3.5.30", "DowngradeRefused", "cannot read the data"),
             ("3.4.23", "3.5.33", "3.4.23 3.5.30", "VersionMissing", "installed versions: 3.4.23, 3.5.30"),
-            ("3.4.23", "3.6.14", "3.4.23 3.6.14", "VersionMissing", "install etcd 3.5.33"),
+            ("3.4.23", "3.6.14", "3.4.23 3.6.14", "VersionMissing", "install etcd 3.5.37"),
             ("3.5.16", "3.6.14", "3.5.16 3.6.14", "VersionMissing", "leads over etcd 3.5.26"),
             ("3.4.23", "4.0.0", "3.4.23 4.0.0", "VersionUnknown", "4.0.0"),
         ])
@@ -53,9 +53,9 @@ struct UpgradePathTests {
         "A version that can damage data by the change itself is refused; other defects are warnings",
         arguments: [
             ("3.4.23", "3.5.1", false, true, ""), ("3.4.23", "3.5.30", false, false, ""),
-            ("3.4.23", "3.5.16", false, false, "3.5.33 fixes"),
+            ("3.4.23", "3.5.16", false, false, "3.5.37 fixes"),
             // Members of 3.5.3 do not start with authentication.
-            ("3.4.23", "3.5.3", true, true, ""), ("3.4.23", "3.5.3", false, false, "3.5.33 fixes"),
+            ("3.4.23", "3.5.3", true, true, ""), ("3.4.23", "3.5.3", false, false, "3.5.37 fixes"),
             ("3.4.23", "3.5.30", true, false, "Change no users"), ("3.5.30", "3.5.1", false, true, ""),
             ("3.5.30", "3.6.14", false, false, "API v2"), ("3.4.22", "3.4.45", false, false, "no more fixes"),
         ])
@@ -67,7 +67,7 @@ struct UpgradePathTests {
             of: UpgradePath(steps: Self.versions(to)), from: try #require(EtcdVersion(from)), for: spec)
         #expect((review.refusal?.reason == "VersionUnsafe") == isRefused, "\(review)")
         #expect(warning.isEmpty || review.warnings.contains { $0.contains(warning) }, "\(review.warnings)")
-        #expect(!isRefused || review.refusal?.description.contains("use 3.5.33") ?? false)
+        #expect(!isRefused || review.refusal?.description.contains("use 3.5.37") ?? false)
     }
 
     @Test("A flag that a version does not know is named, with its new name")
