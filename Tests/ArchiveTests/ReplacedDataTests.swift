@@ -171,9 +171,9 @@ struct ReplacedDataTests {
                 try await source.client.put("a", "1")
                 await #expect(throws: CancellationError.self) {
                     _ = try await feed.nextConfirmed(
-                        after: source.base, by: { throw CancellationError() }, unless: { _ in true })
+                        after: source.base, by: { _ in throw CancellationError() }, unless: { _ in true })
                 }
-                let batch = try await feed.nextConfirmed(after: source.base, by: {}, unless: { _ in true })
+                let batch = try await feed.nextConfirmed(after: source.base, by: { _ in }, unless: { _ in true })
                 #expect(batch.revision == source.base + 1)
             }
         }

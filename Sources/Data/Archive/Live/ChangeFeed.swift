@@ -181,9 +181,9 @@ public final class ChangeFeed: Sendable {
 
     /// Like `next(after:unless:)`, but the first changes of each connection wait until `confirm` has returned.
     ///
-    /// They stay in the feed if it throws, so that a cancelled reader loses none.
+    /// It gets the ID of their cluster. They stay in the feed if it throws, so that a cancelled reader loses none.
     func nextConfirmed(
-        after revision: Int64, by confirm: () async throws -> Void,
+        after revision: Int64, by confirm: (ClusterID) async throws -> Void,
         unless take: @escaping @Sendable (inout ChangeBatch) throws -> Bool
     ) async throws -> ChangeBatch {
         state.withLock { $0.shortcut = Shortcut(after: revision, take: take, confirmsConnections: true) }
@@ -191,8 +191,11 @@ public final class ChangeFeed: Sendable {
         while true {
             // The last batches arrive before the end.
             let end: (any Error)? = state.withLock { $0.end }
-            if let last: Int64 = state.withLock({ $0.ready.last?.revision }) {
-                if state.withLock({ $0.isResumed(upTo: last) }) { try await confirm() }
+            let head: (revision: Int64, sender: ClusterID)? = state.withLock { state in
+                state.ready.last.map { (revision: $0.revision, sender: $0.header.clusterID) }
+            }
+            if let head {
+                if state.withLock({ $0.isResumed(upTo: head.revision) }) { try await confirm(head.sender) }
                 if let batch = nextIfHere() { return batch }
             }
             if let end { throw end }
