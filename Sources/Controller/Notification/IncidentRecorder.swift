@@ -198,7 +198,7 @@ actor IncidentRecorder: Component {
     /// Ends the watched time until a report of the fleet succeeds.
     private func noteBlindness(_ error: any Error) {
         guard !Task.isCancelled, !watched.isBlind else { return }
-        logger.warning("The fleet cannot be read, so this time counts as unknown", ["error": .describing(error)])
+        logger.warning("The fleet cannot be read, so this time counts as unknown", ["error": .text("\(error)")])
         watched.note(isBlind: true)
     }
 

@@ -8,11 +8,12 @@ import Testing
 
 /// Every remedy for a Local cluster can be followed with Lodestone alone.
 struct RemedyCommandTests {
-    /// Findings about the controller and its machine, which have no cluster.
+    /// Findings about the controller and its machine, which have no cluster, and a code that only the history has.
     private static let elsewhere: Set<String> = [
         "OrphanMembers", "CertificateFilesUnusable", "ServingCertificateExpires", "KubeconfigOutdated",
         "AuditLogIncomplete", "HostSilent", "ControllerMissing", "ControllerUnfit", "RecordsFull", "RecordsNearlyFull",
         "DisruptionStuck", "SelfBackupFailing", "SelfBackupOverdue", "RecordHeld", "ControllerBehind", "AgentTooOld",
+        "ClusterRestoring",
     ]
 
     @Test("Each finding about a Local cluster names only commands of Lodestone that are valid")
