@@ -132,11 +132,11 @@ struct RecoveryJob: Job {
             break
         }
         if let incarnation = evidence.searchedIncarnation(of: cluster, among: backups),
-            let latest = await latestState(of: incarnation),
+            let latest = try? await sources.newestBackup(of: incarnation, for: cluster),
             !backups.contains(where: { $0.storedName == latest.backup.name })
         {
             evidence.add(
-                unrecorded: latest.backup.name, of: incarnation, DataFigures(latest.backup), reaching: latest.revision,
+                unrecorded: latest.backup.name, of: incarnation, DataFigures(latest.backup), reaching: latest.reach,
                 finished: latest.backup.finished)
         }
         let comparer: SurvivorComparer = SurvivorComparer(
@@ -151,14 +151,6 @@ struct RecoveryJob: Job {
         }
         try await local.executor.perform(.removeStaging, for: cluster)
         return evidence.result(for: remains)
-    }
-
-    /// The plan of the latest state in the storages; nil if they give none.
-    private func latestState(of incarnation: String) async -> StateChoice? {
-        var reading: EtcdCluster = RebuildStage.restored(cluster)
-        reading.spec.restore = cluster.latestRestore(of: incarnation)
-        let look: RestoreLook? = try? await sources.read(for: reading) { $0 }
-        return look?.choice
     }
 
     private func examine(_ remains: MemberRemains) async throws -> RecoveryEvidence.Finding {

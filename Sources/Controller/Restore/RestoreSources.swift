@@ -114,6 +114,25 @@ struct RestoreSources: Sendable {
         return (try? await reach(above: found)) ?? found
     }
 
+    /// The newest backup of an incarnation, with or without a record, and the last revision that it restores.
+    ///
+    /// It is from the first storage that has one.
+    func newestBackup(of incarnation: String, for cluster: EtcdCluster) async throws
+        -> (backup: BackupManifest, reach: Int64)
+    {
+        let wish: StateWish = StateWish(PastPoint(incarnation: incarnation))
+        let (name, namespace): (String, String) = (cluster.metadata.name, cluster.metadata.namespace)
+        return try await places.read(name, in: namespace, at: wish.point) { place, _ in
+            if let refusal = place.refusal { throw refusal }
+            var reader: StateReader = place.reader
+            try await reader.list(for: wish)
+            guard let newest = reader.catalog.manifests(of: try reader.catalog.incarnation(for: wish)).last else {
+                throw RestoreFailure("BackupMissing", "it has no backup of the incarnation \(incarnation)", .over)
+            }
+            return (newest, reader.catalog.reach(behind: newest))
+        }
+    }
+
     /// The last writes of a backup and its change log up to a revision, from the first storage that reaches it.
     func lastWrites(of backup: EtcdBackup, for cluster: EtcdCluster, upTo revision: Int64) async throws -> [WritePrint]
     {
