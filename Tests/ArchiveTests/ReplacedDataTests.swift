@@ -124,8 +124,9 @@ struct ReplacedDataTests {
     }
 
     @Test(
-        "Nothing of another history is stored while only the watch answers", arguments: [Fork.largeValue, .onlyBackup])
-    func lateAnswer(fork: Fork) async throws {
+        "While only the watch answers, its changes wait; after that they are stored, and compared later",
+        arguments: [Fork.largeValue, .onlyBackup], [true, false])
+    func lateAnswer(fork: Fork, isInTime: Bool) async throws {
         try await withLogSource { source in
             try await source.client.put("a", "former")
             let end = try await source.client.latestRevision()
@@ -149,17 +150,51 @@ struct ReplacedDataTests {
             var options = ChangeLogRecorder.Options()
             options.interval = .milliseconds(20)
             options.isResumed = true
+            options.confirmation = isInTime ? .seconds(600) : .zero
             let recorder = ChangeLogRecorder(source.log, of: members, clusterID: source.clusterID, options: options)
             let error = await #expect(throws: ArchiveError.self) {
                 try await ChangeFeed.with(members, after: end, care: options.care) { feed in
                     try await eventually("the watch is established") { feed.isEstablished }
-                    refusals.withLock { $0 = 30 }
+                    refusals.withLock { $0 = isInTime ? 30 : .max }
                     try await source.client.put("b", "later")
-                    try await recorder.run(feed, after: end) { _ in }
+                    try await recorder.run(feed, after: end) { progress in
+                        if progress.revision > end { refusals.withLock { $0 = 0 } }
+                    }
                 }
             }
             #expect(error?.lostRevision == end)
-            #expect(try await source.log.segments() == segments)
+            #expect(try await (source.log.segments() == segments) == isInTime)
+        }
+    }
+
+    @Test("A segment of the former history that waits for the storage is stored before the recorder ends")
+    func formerEnd() async throws {
+        try await withLogSource { source in
+            let isWaiting = Mutex(false)
+            let isDown = Mutex(true)
+            let members = EtcdEndpoints(source.client, [])
+            var options = ChangeLogRecorder.Options()
+            options.interval = .milliseconds(20)
+            let recorder = ChangeLogRecorder(
+                source.log, of: members, clusterID: source.clusterID, options: options,
+                willStore: {
+                    isWaiting.withLock { $0 = true }
+                    while isDown.withLock({ $0 }) { try await Task.sleep(for: .milliseconds(20)) }
+                })
+            try await ChangeFeed.with(members, after: source.base, care: options.care) { feed in
+                let run = Task { [base = source.base] in try await recorder.run(feed, after: base) { _ in } }
+                defer { run.cancel() }
+                try await source.client.put("a", "former")
+                try await eventually("the segment waits") { isWaiting.withLock { $0 } }
+                try await replaceData(of: source)
+                for _ in 0..<3 { try await source.client.put("b", "other") }
+                try await eventually("the watch is back") { feed.connections > 1 && feed.isEstablished }
+                try await Task.sleep(for: .seconds(1))
+                isDown.withLock { $0 = false }
+                let error = await #expect(throws: ArchiveError.self) { try await run.value }
+                #expect(error?.lostRevision == source.base + 1)
+            }
+            #expect(try await source.log.segments().map(\.through) == [source.base + 1])
         }
     }
 

@@ -29,6 +29,8 @@ public struct ChangeLogRecorder: Sendable {
         public var knownAt: Timestamp?
         /// Whether the members may have restarted between the last backup and the start of the recorder.
         public var isResumed: Bool = false
+        /// How long the first changes of a connection wait for a member to confirm their history.
+        package var confirmation: Duration = .seconds(10)
 
         public init() {}
     }
@@ -174,20 +176,30 @@ public struct ChangeLogRecorder: Sendable {
         }
     }
 
-    /// Returns when a member has the last received changes, so that those of a new connection continue them.
+    /// Asks the members for the last received changes, which those of a new connection must continue.
     ///
-    /// The member has just sent changes, and needs no quorum for this, so the answer normally comes at once.
+    /// A member has just sent changes, and needs no quorum for this, so the answer normally comes at once. If none comes,
+    /// these may be the last changes of the cluster; they are then stored, and the history is compared later.
     private func confirm(_ pending: PendingSegment, of feed: ChangeFeed, _ backup: BackupTail) async throws {
+        pending.isHolding = true
+        defer { pending.isHolding = false }
         if pending.tail.isEmpty, options.isResumed || feed.connections > 1 {
-            // A large backup takes long, and the recorder is not stuck meanwhile.
-            pending.isHolding = true
-            defer { pending.isHolding = false }
             let found: StoredTail = await backup.read(upTo: pending.through, beside: log, options.care)
             try Task.checkCancellation()
             pending.tail = found
         }
-        while try await pending.tail.confirm(at: members, preferring: feed.watched, of: log.cluster) == .unanswered {
-            try await Task.sleep(for: RecorderPace.headStart)
+        let deadline: ContinuousClock.Instant = .now + options.confirmation
+        do {
+            while try await pending.tail.confirm(at: members, preferring: feed.watched, of: log.cluster) == .unanswered,
+                .now < deadline
+            {
+                try await Task.sleep(for: RecorderPace.headStart)
+            }
+        } catch let error as ArchiveError {
+            // Nothing else has the end of the former history.
+            pending.isHolding = false
+            while !unstored.isEmpty { try await Task.sleep(for: RecorderPace.headStart) }
+            throw error
         }
     }
 
@@ -206,7 +218,7 @@ public struct ChangeLogRecorder: Sendable {
         var tail: StoredTail = tail
         var doubt: HistoryDoubt = HistoryDoubt()
         // The end of the log before the first segment that was stored without the members' answer. Later changes prove
-        // nothing, because a proxy can keep the connection while the members get another history.
+        // nothing, because they may belong to another history.
         var unconfirmed: (tail: StoredTail, revision: Int64)?
         let start: Timestamp = .now
         var rest: Duration = options.firstInterval ?? options.interval

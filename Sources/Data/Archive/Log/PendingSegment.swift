@@ -68,7 +68,7 @@ final class PendingSegment: Sendable {
         set { received.withLock { $0 = newValue } }
     }
 
-    /// Whether further changes wait in the feed for a reading of the storage.
+    /// Whether further changes wait in the feed until their connection is confirmed.
     var isHolding: Bool {
         get { holding.withLock { $0 } }
         set { holding.withLock { $0 = newValue } }
