@@ -112,8 +112,8 @@ struct AdvisoryTableTests {
             "3.4.23",
             """
             CVE-2023-32082 CVE-2023-44487 CVE-2026-33186 CVE-2026-33343 CVE-2026-33413 CVE-2026-44283
-            CVE-2026-73499 check-names-wrong-member defrag-error-panic deleted-keys-still-read
-            header-read-without-limit messages-for-another-member no-add-while-one-is-down
+            CVE-2026-73499 alarm-skips-permissions check-names-wrong-member defrag-error-panic
+            deleted-keys-still-read header-read-without-limit messages-for-another-member no-add-while-one-is-down
             old-leader-revokes-leases peer-follows-redirects peer-lease-body-unbounded renew-confirms-dead-lease
             revision-drops-after-compaction-crash snapshot-directory-not-synced snapshot-while-defrag
             stale-linearizable-reads tokens-in-log watcher-count-negative
@@ -175,7 +175,8 @@ struct AdvisoryTableTests {
             "3.6.10",
             """
             check-names-wrong-member defrag-directory-not-synced header-read-without-limit
-            no-add-while-one-is-down peer-lease-body-unbounded snapshot-directory-not-synced
+            no-add-while-one-is-down peer-lease-body-unbounded removed-leader-stale-read
+            snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -186,7 +187,8 @@ struct AdvisoryTableTests {
             "3.6.10",
             """
             CVE-2026-73500 crl-bypass defrag-directory-not-synced header-read-without-limit
-            no-add-while-one-is-down peer-lease-body-unbounded snapshot-directory-not-synced
+            no-add-while-one-is-down peer-lease-body-unbounded removed-leader-stale-read
+            snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -220,7 +222,8 @@ struct AdvisoryTableTests {
         Case(
             "3.6.14",
             """
-            check-names-wrong-member defrag-directory-not-synced snapshot-directory-not-synced
+            check-names-wrong-member defrag-directory-not-synced removed-leader-stale-read
+            snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory
@@ -230,7 +233,7 @@ struct AdvisoryTableTests {
         Case(
             "3.7.1",
             """
-            defrag-directory-not-synced snapshot-directory-not-synced
+            defrag-directory-not-synced removed-leader-stale-read snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory

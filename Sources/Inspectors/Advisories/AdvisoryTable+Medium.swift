@@ -12,12 +12,12 @@ extension AdvisoryTable {
         defrag-directory-not-synced data-loss 3.5.0-3.5.37 3.6.0-3.6.18 3.7.0-3.7.5 on power-loss
           A power failure after a defragmentation can undo the replacement of the database file.
           > Run the members on separate power supplies.
-        alarm-skips-permissions security 3.5.0-3.5.36 if auth
+        alarm-skips-permissions security 3.3.0- 3.4.0- 3.5.0-3.5.36 if auth
           While the alarm NOSPACE or CORRUPT is active, permissions are not always checked.
-        removed-leader-stale-read inconsistency 3.5.0-3.5.36 if least-members=2
+        removed-leader-stale-read inconsistency 3.5.0-3.5.36 3.6.0- 3.7.0- if least-members=2
           A leader that has removed itself can answer a linearizable read with old data.
           > Move the leadership before you remove the leader.
-        force-new-cluster-behind-database start-failure 3.5.0-3.5.36 3.6.0-3.6.17 3.7.0-3.7.4 if
+        force-new-cluster-behind-database start-failure 3.5.22-3.5.36 3.6.1-3.6.17 3.7.0-3.7.4 if
         & flags=force-new-cluster on force-new-cluster
           After --force-new-cluster, a member whose database is ahead of its write-ahead log no longer starts.
           > Restore a backup instead.
