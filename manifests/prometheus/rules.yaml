@@ -407,6 +407,7 @@ groups:
             {{- if eq $labels.code "ClusterFailed" }} The cluster could not be created or restored.{{ end }}
             {{- if eq $labels.code "ClusterQuorumLost" }} The cluster has no quorum, by its phase.{{ end }}
             {{- if eq $labels.code "ClusterReplaced" }} All members belong to another cluster than before.{{ end }}
+            {{- if eq $labels.code "ClusterRestoring" }} The cluster serves no clients until its restore is complete; only the history and the log have this code.{{ end }}
             {{- if eq $labels.code "ClusterUnreachable" }} No member answers.{{ end }}
             {{- if eq $labels.code "CompactionDoubled" }} Old revisions are removed by two owners with different rules.{{ end }}
             {{- if eq $labels.code "CompactionMissing" }} Nothing removes old revisions.{{ end }}

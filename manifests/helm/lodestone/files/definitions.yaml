@@ -105,7 +105,7 @@ spec:
                 description: The etcd version to run, such as "3.4.23". Local only.
               downgradeFrom:
                 type: string
-                description: The etcd version that the cluster leaves for a lower spec.version. Local only. Without it, a lower version is rejected. It permits only the write that sets it, so it can stay in the manifest.
+                description: The etcd version that the cluster leaves for a lower spec.version. Local only. Without it, a lower version is rejected. Each value permits only the first write that sets it, so it can stay in the manifest. To leave the same version again, add a number, such as "3.5.30@2".
               size:
                 type: integer
                 format: int64
