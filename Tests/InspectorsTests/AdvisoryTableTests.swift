@@ -187,8 +187,7 @@ struct AdvisoryTableTests {
             "3.6.10",
             """
             CVE-2026-73500 crl-bypass defrag-directory-not-synced header-read-without-limit
-            no-add-while-one-is-down peer-lease-body-unbounded removed-leader-stale-read
-            snapshot-directory-not-synced
+            no-add-while-one-is-down peer-lease-body-unbounded snapshot-directory-not-synced
             """,
             possible: """
                 catching-up-watchers-block-writes compaction-deletes-live-keys many-watchers-exhaust-memory

@@ -27,6 +27,7 @@ struct MigrationRemovalTests {
             cluster.metadata.annotations[ObjectMeta.lastAppliedKey] = row.manifest
             cluster.spec.version = "3.5.30"
             cluster.spec.backup = BackupPolicy()
+            cluster.spec.backup?.interval = .seconds(3600)
             cluster.spec.backup?.storage.path = row.path
             _ = try await store.create(cluster)
             var migration: EtcdMigration = EtcdMigration()
