@@ -11,6 +11,8 @@ package struct ManifestChange: Sendable {
         var path: FieldPath { FieldPath(names.map(FieldPath.Step.member)) }
     }
 
+    private typealias Sides = (former: Value?, written: Value?)
+
     /// The most bytes of a description with values; a header of the API has room for 256, with its other words.
     private static let lengthLimit: Int = 140
 
@@ -28,23 +30,18 @@ package struct ManifestChange: Sendable {
         guard let metadata = ObjectMeta.decode(former["metadata"] ?? [:], &decoding), metadata.isApplied else {
             return nil
         }
-        let changed: [Setting] = Self.settings(in: .mergePatch(from: former, to: stored))
         // The API moves the texts of a Secret to another field.
-        let own: [Setting] = changed.filter {
-            kind.kind.isConfidential || written.member(at: $0.names) != former.member(at: $0.names)
-        }
-        self.init(own, of: kind, metadata)
+        let sides: Sides? = kind.kind.isConfidential ? nil : (former, written)
+        self.init(Self.settings(in: .mergePatch(from: former, to: stored), differing: sides), of: kind, metadata)
     }
 
     private init?(_ all: [Setting], of kind: RegisteredKind, _ metadata: ObjectMeta) {
         guard metadata.isApplied, !metadata.isFromCustomResource else { return nil }
         let manifest: ManifestFields = ManifestFields(of: metadata)
         // An apply leaves the labels and annotations of others alone.
-        settings = all.filter { setting in
-            guard setting.names.first == "metadata" else { return setting.names.first != "status" }
-            let isMark: Bool = setting.names.count > 1 && ["labels", "annotations"].contains(setting.names[1])
-            return isMark && manifest.contains(setting.names)
-        }
+        let marks: Set<[String]> =
+            manifest.paths(at: ["metadata", "labels"]).union(manifest.paths(at: ["metadata", "annotations"]))
+        settings = all.filter { $0.names.first == "metadata" ? marks.contains($0.names) : $0.names.first != "status" }
         isConfidential = kind.kind.isConfidential
         // The fields of one change can depend on each other, so all are named if one is undone.
         guard settings.contains(where: { !Self.isKept($0.names, kind.schema, beside: manifest) }) else { return nil }
@@ -67,11 +64,18 @@ package struct ManifestChange: Sendable {
             .map { "\($0.0) \($0.1.joined(separator: ", "))" }.joined(separator: " and ").inert
     }
 
-    private static func settings(in patch: Value, below names: [String] = []) -> [Setting] {
+    /// The fields of a patch; with `sides`, only those in which these two documents differ.
+    private static func settings(in patch: Value, differing sides: Sides? = nil, below names: [String] = [])
+        -> [Setting]
+    {
         guard let members = patch.members, !members.isEmpty || names.isEmpty else {
-            return [Setting(names: names, value: patch)]
+            return sides.map { $0.former != $0.written } ?? true ? [Setting(names: names, value: patch)] : []
         }
-        return members.flatMap { settings(in: $0.value, below: names + [$0.key]) }
+        let former: (String) -> Value? = (sides?.former?.members ?? [:]).finder
+        let written: (String) -> Value? = (sides?.written?.members ?? [:]).finder
+        return members.flatMap { key, value in
+            settings(in: value, differing: sides.map { _ in (former(key), written(key)) }, below: names + [key])
+        }
     }
 
     /// Whether the manifest omits a field, and ``ResolvedRecord`` then keeps its value.

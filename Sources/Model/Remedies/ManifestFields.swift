@@ -23,4 +23,14 @@ struct ManifestFields {
     func contains(_ names: some Sequence<String>) -> Bool {
         trees.contains { tree in tree.root.member(at: names.map { tree.prefix + $0 }) != .none }
     }
+
+    /// The names of such a field and of each of its members, as far as the manifest has them.
+    func paths(at names: [String]) -> Set<[String]> {
+        Set(
+            trees.flatMap { (root: Value, prefix: String) -> [[String]] in
+                guard let field = root.member(at: names.map { prefix + $0 }) else { return [] }
+                let keys: [String] = (field.members?.keys ?? []).filter { $0.hasPrefix(prefix) }
+                return [names] + keys.map { names + [String($0.dropFirst(prefix.count))] }
+            })
+    }
 }

@@ -13,13 +13,14 @@ extension Value {
     package static func mergePatch(from old: Value, to new: Value) -> Value {
         guard let before = old.members, let after = new.members else { return new }
         var patch = Value.Members()
-        for key in before.keys where after[key] == nil { patch[key] = .null }
+        let (former, later): ((String) -> Value?, (String) -> Value?) = (before.finder, after.finder)
+        for key in before.keys where later(key) == nil { patch.append(key, .null) }
         for (key, value) in after {
-            guard let present = before[key] else {
-                patch[key] = value
+            guard let present = former(key) else {
+                patch.append(key, value)
                 continue
             }
-            if present != value { patch[key] = mergePatch(from: present, to: value) }
+            if present != value { patch.append(key, mergePatch(from: present, to: value)) }
         }
         return .object(patch)
     }

@@ -66,6 +66,13 @@ extension Value {
             }
         }
 
+        /// Finds members like the subscript, for a caller that asks for many: a large object is indexed once.
+        var finder: (String) -> Value? {
+            guard count > 32 else { return { self[$0] } }
+            let index: [String: Value] = Dictionary(zip(keys, values)) { first, _ in first }
+            return { index[$0] }
+        }
+
         /// Appends a member without checking whether its name already exists; the caller must have checked that.
         public mutating func append(_ key: String, _ value: Value) {
             keys.append(key)
@@ -115,7 +122,8 @@ extension Value {
         public static func == (left: Members, right: Members) -> Bool {
             guard left.count == right.count else { return false }
             if left.keys == right.keys { return left.values == right.values }
-            return zip(left.keys, left.values).allSatisfy { key, value in right[key] == value }
+            let other: (String) -> Value? = right.finder
+            return zip(left.keys, left.values).allSatisfy { key, value in other(key) == value }
         }
     }
 }
