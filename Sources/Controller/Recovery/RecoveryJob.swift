@@ -136,8 +136,8 @@ struct RecoveryJob: Job {
             !backups.contains(where: { $0.storedName == latest.backup.name })
         {
             evidence.add(
-                unrecorded: latest.backup.name, of: incarnation, DataFigures(latest.backup), reaching: latest.reach,
-                finished: latest.backup.finished)
+                unrecorded: latest.backup.name, of: latest.backup.cluster.incarnation, DataFigures(latest.backup),
+                reaching: latest.reach, finished: latest.backup.finished)
         }
         let comparer: SurvivorComparer = SurvivorComparer(
             cluster: cluster, remains: local.remains, sources: sources,

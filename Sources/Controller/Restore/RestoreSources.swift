@@ -114,9 +114,9 @@ struct RestoreSources: Sendable {
         return (try? await reach(above: found)) ?? found
     }
 
-    /// The newest backup of an incarnation, with or without a record, and the last revision that it restores.
+    /// The newest backup of an incarnation or its continuation, and the last revision that it restores.
     ///
-    /// It is from the first storage that has one.
+    /// It needs no record, and is from the first storage that has one.
     func newestBackup(of incarnation: String, for cluster: EtcdCluster) async throws
         -> (backup: BackupManifest, reach: Int64)
     {
@@ -125,8 +125,12 @@ struct RestoreSources: Sendable {
         return try await places.read(name, in: namespace, at: wish.point) { place, _ in
             if let refusal = place.refusal { throw refusal }
             var reader: StateReader = place.reader
-            try await reader.list(for: wish)
-            guard let newest = reader.catalog.manifests(of: try reader.catalog.incarnation(for: wish)).last else {
+            try await reader.list(for: wish, isWhole: true)
+            let last: String = BackupChoice.continuation(
+                of: incarnation, created: cluster.metadata.creationTimestamp ?? .now,
+                among: reader.catalog.listing.manifests)
+            let found: ClusterIncarnation = try reader.catalog.incarnation(for: StateWish(PastPoint(incarnation: last)))
+            guard let newest = reader.catalog.manifests(of: found).last else {
                 throw RestoreFailure("BackupMissing", "it has no backup of the incarnation \(incarnation)", .over)
             }
             return (newest, reader.catalog.reach(behind: newest))
