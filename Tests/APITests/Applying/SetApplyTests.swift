@@ -76,6 +76,11 @@ struct SetApplyTests {
         #expect(try await named(["spec": ["tls": ["automatic": true]]]) == [])
         #expect(try await named() == ["spec.tls"])
         #expect(try await named() == [])
+        let empty: Value = ["spec": ["backup": ["log": [:]]]]
+        for _ in 0..<2 { #expect(try await named(empty) == []) }
+        #expect(try await named(["spec": ["backup": ["log": ["interval": "5s"]]]]) == [])
+        #expect(try await named(empty) == ["spec.backup.log"])
+        #expect(try await named() == ["spec.backup"])
         _ = try await api.call(
             "PATCH", Self.orders, ["spec": ["backup": ["retention": ["weekly": 4]]]],
             type: "application/merge-patch+json")

@@ -66,13 +66,17 @@ struct ManifestMerge: Sendable {
             var names: [String] = []
             var kept: Value? = draft.document ?? draft.current
             var usual: Value? = .some(fresh)
+            var given: Value? = .some(manifest)
             // An element of a list is compared with its whole list.
             for step in field.path.steps {
                 guard case .member(let name) = step else { break }
                 names.append(name)
                 kept = kept?[name]
                 usual = usual?[name]
+                given = given?[name]
             }
+            // `log: {}` asks for the protection, and omits only the settings that a former manifest had.
+            if given?.members?.isEmpty == true, field.reason == nil { return draft.applied.hasNamed(inside: names) }
             return kept != usual || draft.applied.hasNamed(names)
         }
     }

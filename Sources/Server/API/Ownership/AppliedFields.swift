@@ -40,11 +40,12 @@ struct AppliedFields: Sendable {
     }
 
     /// Whether the last applied manifest names the field with these names from the root of the record.
-    func hasNamed(_ names: [String]) -> Bool {
-        var fields: FieldSet = note
-        for name in names { fields = fields[.member(name)] }
-        return !fields.isEmpty
-    }
+    func hasNamed(_ names: [String]) -> Bool { !named(names).isEmpty }
+
+    /// Whether it names a field inside that one.
+    func hasNamed(inside names: [String]) -> Bool { named(names).paths.contains { !$0.isEmpty } }
+
+    private func named(_ names: [String]) -> FieldSet { names.reduce(note) { $0[.member($1)] } }
 
     /// Whether both have the same owners, whenever they wrote.
     func hasOwners(of other: AppliedFields) -> Bool {
