@@ -4,7 +4,7 @@ struct Invocation<Root: Command>: Sendable {
     var common = CommonOptions()
 
     static var options: [CommandOption<Invocation<Root>>] {
-        // A key path into a generic type is built anew each time that it is written.
+        // A key path into a generic type is built again each time that it is written.
         let own: any WritableKeyPath<Self, Root> & Sendable = \.command
         return Root.options.map { $0.within(own) } + supplied + CommonOptions.options.map { $0.within(\.common) }
     }
