@@ -106,3 +106,18 @@ extension EtcdClusterSpec {
         return Self.decode(encoded.merging(patch: lowering["spec"] ?? [:]), &decoding) ?? self
     }
 }
+
+extension EtcdCluster {
+    /// The consents that the record has or has had, the latest last; none of them permits another write.
+    package var usedDowngradeConsents: [DowngradeConsent] {
+        let noted: [DowngradeConsent] = status.usedDowngradeFrom.compactMap { DowngradeConsent($0) }
+        guard let own = DowngradeConsent(spec.downgradeFrom ?? ""), !noted.contains(own) else { return noted }
+        return noted + [own]
+    }
+
+    /// Notes the consent of the spec in the status, where it outlasts the removal of the field.
+    package mutating func noteDowngradeConsent() {
+        guard spec.downgradeFrom != nil else { return }
+        status.usedDowngradeFrom = usedDowngradeConsents.suffix(100).map(\.description)
+    }
+}

@@ -25,18 +25,3 @@ package struct DowngradeConsent: Sendable, Hashable, CustomStringConvertible {
 
     package var description: String { number == 1 ? "\(version)" : "\(version)@\(number)" }
 }
-
-extension EtcdCluster {
-    /// The consents that the record has or has had, the latest last; none of them permits another write.
-    package var usedDowngradeConsents: [DowngradeConsent] {
-        let noted: [DowngradeConsent] = status.usedDowngradeFrom.compactMap { DowngradeConsent($0) }
-        guard let own = DowngradeConsent(spec.downgradeFrom ?? ""), !noted.contains(own) else { return noted }
-        return noted + [own]
-    }
-
-    /// Notes the consent of the spec in the status, where it outlasts the removal of the field.
-    package mutating func noteDowngradeConsent() {
-        guard spec.downgradeFrom != nil else { return }
-        status.usedDowngradeFrom = usedDowngradeConsents.suffix(100).map(\.description)
-    }
-}
