@@ -250,10 +250,9 @@ final class MirrorLoop: Component {
             let watch = watches.withLock({ $0[pool.metadata.name] })
         else { return }
         let deadline: ContinuousClock.Instant = .now + .seconds(10)
-        for (id, resource) in watch.resources(in: ownNamespace) where resource.hasFinalizer && .now < deadline {
-            let others: [String] = resource.finalizers.filter { $0 != CustomKind.finalizer }
+        for id in watch.resources(in: ownNamespace).keys {
             // The manual has the command for a finalizer that stays.
-            _ = try? await ResourceRequests(api: watch.connection.api, id: id).setFinalizers(others, of: resource)
+            try? await ResourceRequests(api: watch.connection.api, id: id).release(before: deadline)
         }
     }
 }

@@ -23,6 +23,20 @@ struct ResourceRequests: Sendable {
         return CustomResource(try await api.send("PATCH", path, ["metadata": metadata], as: .mergePatch))
     }
 
+    /// Removes Lodestone's finalizer from the resource as it is now; a watch that has ended lacks the last changes.
+    func release(before deadline: ContinuousClock.Instant) async throws(KubernetesError) {
+        while .now < deadline {
+            let resource: CustomResource = CustomResource(try await api.send("GET", path))
+            guard resource.hasFinalizer else { return }
+            do throws(KubernetesError) {
+                _ = try await setFinalizers(resource.finalizers.filter { $0 != CustomKind.finalizer }, of: resource)
+                return
+            } catch {
+                guard error.status == 409 else { throw error }
+            }
+        }
+    }
+
     func annotate(_ resource: CustomResource, with annotations: [String: String]) async throws(KubernetesError)
         -> CustomResource
     {
