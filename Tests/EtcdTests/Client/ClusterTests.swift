@@ -20,22 +20,28 @@ struct ClusterTests {
             #expect(member.clientURLs == etcd.endpoints)
             #expect(try await client.memberList(linearizable: false).members == list.members)
 
+            // etcd 3.4 answers a change before raft knows that it is applied, and drops another one until then.
+            func settled() async throws -> EtcdClient {
+                for _ in 0..<2 { try await client.put("k", "v") }
+                return client
+            }
             let peer = "http://127.0.0.1:\(try FreePort.next())"
-            let added = try await client.memberAdd(peerURLs: [peer], isLearner: true)
+            let added = try await settled().memberAdd(peerURLs: [peer], isLearner: true)
             #expect(added.member.isLearner)
             #expect(added.members.count == 2)
-            #expect(await code { try await client.memberAdd(peerURLs: [peer], isLearner: true) } == .memberExists)
+            #expect(await code { try await settled().memberAdd(peerURLs: [peer], isLearner: true) } == .memberExists)
             let third = "http://127.0.0.1:\(try FreePort.next())"
-            #expect(await code { try await client.memberAdd(peerURLs: [third], isLearner: true) } == .tooManyLearners)
+            #expect(
+                await code { try await settled().memberAdd(peerURLs: [third], isLearner: true) } == .tooManyLearners)
             #expect(
                 await code { try await client.memberAdd(peerURLs: ["nonsense"], isLearner: true) } == .invalidPeerURLs)
-            #expect(await code { try await client.memberPromote(added.member.id) } == .learnerNotReady)
-            #expect(await code { try await client.memberPromote(member.id) } == .notLearner)
-            #expect(await code { try await client.memberRemove(42) } == .memberNotFound)
-            #expect(try await client.memberRemove(added.member.id).members == list.members)
+            #expect(await code { try await settled().memberPromote(added.member.id) } == .learnerNotReady)
+            #expect(await code { try await settled().memberPromote(member.id) } == .notLearner)
+            #expect(await code { try await settled().memberRemove(42) } == .memberNotFound)
+            #expect(try await settled().memberRemove(added.member.id).members == list.members)
 
             let moved = "http://localhost:\(etcd.members[0].peerPort)"
-            let updated = try await client.memberUpdate(member.id, peerURLs: [moved])
+            let updated = try await settled().memberUpdate(member.id, peerURLs: [moved])
             #expect(updated.members.first?.peerURLs == [moved])
         }
     }
