@@ -205,10 +205,10 @@ struct ReplacedDataTests {
             try await ChangeFeed.with(members, after: source.base, care: MemberCare()) { feed in
                 try await source.client.put("a", "1")
                 await #expect(throws: CancellationError.self) {
-                    _ = try await feed.nextConfirmed(
-                        after: source.base, by: { _ in throw CancellationError() }, unless: { _ in true })
+                    _ = try await feed.next(
+                        after: source.base, confirmedBy: { _ in throw CancellationError() }, unless: { _ in true })
                 }
-                let batch = try await feed.nextConfirmed(after: source.base, by: { _ in }, unless: { _ in true })
+                let batch = try await feed.next(after: source.base, confirmedBy: { _ in }, unless: { _ in true })
                 #expect(batch.revision == source.base + 1)
             }
         }

@@ -42,8 +42,6 @@ public final class ChangeFeed: Sendable {
     private struct Shortcut {
         var after: Int64
         let take: @Sendable (inout ChangeBatch) throws -> Bool
-        /// Whether the first changes of each connection are left to the reader's own task.
-        var confirmsConnections: Bool = false
     }
 
     private struct State {
@@ -171,22 +169,14 @@ public final class ChangeFeed: Sendable {
     ///
     /// While no change waits, `take` gets each new batch at once, which spares two tasks their turns. It must be quick,
     /// and returns false to leave the batch to this call. Its error ends the feed.
-    package func next(
-        after revision: Int64, unless take: @escaping @Sendable (inout ChangeBatch) throws -> Bool
-    ) async throws -> ChangeBatch {
-        state.withLock { $0.shortcut = Shortcut(after: revision, take: take) }
-        defer { state.withLock { $0.shortcut = nil } }
-        return try await next()
-    }
-
-    /// Like `next(after:unless:)`, but the first changes of each connection wait until `confirm` has returned.
     ///
-    /// It gets the ID of their cluster. They stay in the feed if it throws, so that a cancelled reader loses none.
-    func nextConfirmed(
-        after revision: Int64, by confirm: (ClusterID) async throws -> Void,
+    /// The first changes of each connection wait until `confirm` has returned, which gets the ID of their cluster. They
+    /// stay in the feed if it throws, so that a cancelled reader loses none.
+    package func next(
+        after revision: Int64, confirmedBy confirm: (ClusterID) async throws -> Void,
         unless take: @escaping @Sendable (inout ChangeBatch) throws -> Bool
     ) async throws -> ChangeBatch {
-        state.withLock { $0.shortcut = Shortcut(after: revision, take: take, confirmsConnections: true) }
+        state.withLock { $0.shortcut = Shortcut(after: revision, take: take) }
         defer { state.withLock { $0.shortcut = nil } }
         while true {
             // The last batches arrive before the end.
@@ -305,7 +295,7 @@ public final class ChangeFeed: Sendable {
     private func handOver(_ batch: inout ChangeBatch, after revision: Int64) throws -> Bool {
         try state.withLock { (state: inout State) throws -> Bool in
             guard let shortcut = state.shortcut, shortcut.after == revision else { return false }
-            if shortcut.confirmsConnections, state.isResumed(upTo: batch.revision) { return false }
+            if state.isResumed(upTo: batch.revision) { return false }
             guard try shortcut.take(&batch) else { return false }
             state.shortcut?.after = batch.revision
             state.handedOver = batch.revision

@@ -120,7 +120,7 @@ public struct ChangeLogRecorder: Sendable {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 while true {
-                    var batch: ChangeBatch = try await feed.nextConfirmed(after: pending.through) { sender in
+                    var batch: ChangeBatch = try await feed.next(after: pending.through) { sender in
                         guard sender == clusterID else { throw foreign(sender) }
                         try await confirm(pending, of: feed, backup)
                     } unless: { [clusterID] batch in

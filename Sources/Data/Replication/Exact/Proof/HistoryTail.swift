@@ -125,7 +125,8 @@ public final class HistoryTail: Sendable {
                 state.withLock { $0.watches[member] = watch }
                 while true {
                     // Changes that are taken at once need no copies in the backlog of the feed.
-                    let late: ChangeBatch = try await watch.next(after: state.withLock { $0.reached[member] }) {
+                    let reached: Int64 = state.withLock { $0.reached[member] }
+                    let late: ChangeBatch = try await watch.next(after: reached, confirmedBy: { _ in }) {
                         self.take($0, of: member)
                         return true
                     }
