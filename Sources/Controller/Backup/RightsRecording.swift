@@ -76,7 +76,7 @@ struct RightsRecording: Job {
             var members: EtcdEndpoints?
             var progress: RightsPlan.Progress = RightsPlan.Progress()
             repeat {
-                members = await look(at: members, of: cluster, with: recorder)
+                members = try? await BriefTask.run { [members] in await look(at: members, of: cluster, with: recorder) }
                 if shared.note.withLock({ $0 != nil }) { for signal in signals { signal.continuation.yield() } }
                 // A copy that fails has a condition of its own.
                 let problem: String? = await recorder.problem ?? shared.failures.withLock { $0[places[0].location] }
@@ -123,7 +123,9 @@ struct RightsRecording: Job {
             guard let note = shared.note.withLock({ $0 }) else { continue }
             if let stored, stored.note == note, .now - stored.time < Self.checkInterval { continue }
             do {
-                try await archive(of: cluster, in: place).keep(note, clusterID: cluster.status.clusterID)
+                try await BriefTask.run {
+                    try await archive(of: cluster, in: place).keep(note, clusterID: cluster.status.clusterID)
+                }
                 stored = (note, .now)
                 shared.failures.withLock { $0[place.location] = nil }
             } catch {
