@@ -169,6 +169,7 @@ struct ControllerService {
                         watch: $0, service: self, basis: basis, current: current, machines: machines,
                         credentials: credentials, findings: server.findings),
                     services.spoolSweeper(quarantineAge: command.quarantineAge, logger: logger),
+                    services.drillSweeper(logger: logger),
                 ]
             }
             ?? loops(services, basis, machines, server.findings)

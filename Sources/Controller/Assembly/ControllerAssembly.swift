@@ -371,6 +371,11 @@ public struct ControllerAssembly: Sendable {
             looks: looks)
     }
 
+    /// The component that ends the trial restores of a former leader.
+    public func drillSweeper(logger: Logger) -> DrillSweeper {
+        DrillSweeper(store: store, host: local.own, logger: logger)
+    }
+
     // MARK: Backups
 
     var origins: BackupOrigins {

@@ -10,7 +10,7 @@ import Telemetry
 /// The members' homes and processes on all hosts that belong to no record.
 ///
 /// They exist if records were lost or the store was replaced by an older copy. The controller reports them and leaves
-/// them unchanged, because only a person knows whether they are still needed.
+/// them unchanged, because only a person knows whether they are still needed. Those of trial restores are not.
 final class OrphanBoard: Sendable {
     /// The homes on one host; nil if it did not answer.
     struct Search: Sendable {
@@ -141,7 +141,11 @@ struct OrphanWatch: Component {
         let records = Claims(of: try await store.list(EtcdCluster.self))
         for index in searches.indices {
             let host = searches[index].host
-            let unclaimed = Self.unclaimed(searches[index].homes ?? [], on: host, by: records)
+            var unclaimed = Self.unclaimed(searches[index].homes ?? [], on: host, by: records)
+            if host == hosts.own.name {
+                // A member that cannot be ended is reported.
+                unclaimed = (try? await DrillSweeper.end(among: unclaimed, on: hosts.own, logger: logger)) ?? unclaimed
+            }
             guard !unclaimed.isEmpty else {
                 if searches[index].homes != nil { searches[index].homes = [] }
                 continue

@@ -25,8 +25,7 @@ public struct SpoolSweeper: Component {
     public func run() async {
         var round = 0
         while (try? await Task.sleep(for: Self.interval)) != nil {
-            // An old view lacks the migrations that were created since.
-            guard let age = store.standing?.age, age < .seconds(10) else { continue }
+            guard store.hasRecentView else { continue }
             round += 1
             do {
                 try await sweep()

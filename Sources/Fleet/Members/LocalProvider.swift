@@ -7,6 +7,7 @@ public import Hosts
 /// two processes never use one directory, a directory never serves another cluster, and a directory that has held data
 /// is never started empty.
 public struct LocalProvider: Sendable {
+    package let own: LocalHost
     package let hosts: HostBoard
     package let processes: MemberProcesses
     package let staging: SnapshotStaging
@@ -21,6 +22,7 @@ public struct LocalProvider: Sendable {
         _ own: LocalHost, connector: (any HostConnector)? = nil, isShared: Bool = false,
         releases: (any ReleaseSource)? = nil
     ) {
+        self.own = own
         hosts = HostBoard(own, connector: connector, isShared: isShared, releases: releases)
         processes = MemberProcesses(hosts: hosts)
         staging = SnapshotStaging(hosts: hosts, processes: processes)

@@ -174,8 +174,7 @@ package struct DrillStep {
             try facts.after(.releaseTurn)
             return now + Self.turnRetryDelay
         }
-        let stamp = now.description.filter { $0.isNumber }
-        run.cluster = "\(cluster.metadata.name.prefix(220))-drill-\(stamp)"
+        run.cluster = DrillName.of(cluster.metadata.name, at: now)
         let newest: EtcdBackup = source.backup
         (run.backup, run.copy, run.subject) = (newest.metadata.name, source.copy, source.subject)
         try facts.after(.readVersions)

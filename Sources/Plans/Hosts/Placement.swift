@@ -197,8 +197,9 @@ package struct Placement: Equatable, Sendable {
 
     /// Why a member could not start on a host; nil if nothing shows that.
     private func lack(of host: HostView) -> String? {
-        // A cluster on the only host is checked when its members start.
-        guard hosts.count > 1 else { return nil }
+        // A cluster on the only host is checked when its members start. So is one that must stay on the host of a new
+        // leader, which has not listed its versions yet.
+        guard hosts.count > 1, !(isHomebound && host.versions.isEmpty) else { return nil }
         if host.silentSince != nil { return host.silence }
         if !version.isEmpty, !host.versions.contains(where: { EtcdVersion($0) == EtcdVersion(version) }) {
             let remedy = host.architecture.map { " (\(HostVersions.remedy(forArchitecture: $0)))" } ?? ""

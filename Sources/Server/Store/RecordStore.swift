@@ -85,6 +85,9 @@ public final class RecordStore: Sendable {
     /// The age is nil if the view was not confirmed since the store was opened.
     public var standing: (age: Duration?, trouble: String?)? { options.log == nil ? nil : progress.standing }
 
+    /// Whether shared records were current a moment ago; an old view lacks the records that were created since.
+    package var hasRecentView: Bool { (standing?.age).map { $0 < .seconds(10) } ?? false }
+
     /// Ends all watches and closes the file.
     ///
     /// Later calls fail, and another process can open the data directory.

@@ -7,6 +7,15 @@ import Testing
 struct DrillPlanTests {
     private static let start = Timestamp(secondsSinceEpoch: 1_795_237_200)  // 05:00
 
+    @Test("Only the name of a trial restore is taken for one")
+    func names() {
+        #expect(DrillName.of("orders", at: Self.start) == "orders-drill-20261121050000")
+        #expect(DrillName.matches(DrillName.of("orders", at: Self.start + .milliseconds(1))))
+        for name in ["orders", "fire-drill-2", "orders-20261121050000", "orders-drill-20261121050000-copy"] {
+            #expect(!DrillName.matches(name))
+        }
+    }
+
     private static func result(
         _ verdict: DrillVerdict, minutes: Int64, _ backup: String = "b1", reason: String = "x"
     ) -> DrillResult {

@@ -98,6 +98,8 @@ struct PlacementTests {
         placement.isHomebound = true
         #expect(Self.spread(1, placement) == ["local"])
         #expect(placement.nextMove(of: Self.members("local")) == nil)
+        placement.hosts[0].versions = []
+        #expect(Self.spread(1, placement) == ["local"], "a new leader has not listed its versions yet")
         #expect(Self.refusal(Self.machines("") { $0[0].isTemporary = true }).contains("lodestone host"))
         var cluster = EtcdCluster()
         (cluster.status.clusterID, cluster.status.members) = ("1", Self.members("local"))

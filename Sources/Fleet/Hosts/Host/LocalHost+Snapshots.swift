@@ -7,7 +7,14 @@ internal import Threads
 
 /// Snapshots are kept in `.restore/<uid of the cluster>` below the data root until the members have their data.
 extension LocalHost {
-    package func staging(of cluster: String) -> String { "\(root.path)/.restore/\(cluster)" }
+    private var stagingRoot: String { "\(root.path)/.restore" }
+
+    package func staging(of cluster: String) -> String { "\(stagingRoot)/\(cluster)" }
+
+    /// The uids of the clusters for which the host has a snapshot, or a part of one.
+    package func stagedClusters() throws -> Set<String> {
+        Set(try WorkDirectory(stagingRoot).names().map { name in String(name.prefix { $0 != "." }) })
+    }
 
     package func snapshot(of cluster: String) -> String { "\(staging(of: cluster))/snapshot.db" }
 
