@@ -166,6 +166,9 @@ struct RecoverCommand: Command {
         let hasNewerCopy: Bool = try await NewerCopies.warn(
             for: surveyed, at: chosen?.revision, connection, in: session)
         guard let choice = chosen else {
+            if source == nil, let storage = choices.first(where: { $0.isUnreadStorage }) {
+                throw CommandFailure("no data of etcdcluster/\(cluster) was found; \(storage.message)")
+            }
             throw CommandFailure(
                 source.map { "\"\($0)\" is none of the choices for etcdcluster/\(cluster)" }
                     ?? "no data of etcdcluster/\(cluster) is left, and it has no backup; restore a copy with \"lodestone "

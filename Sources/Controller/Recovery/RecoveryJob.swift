@@ -124,20 +124,30 @@ struct RecoveryJob: Job {
         for candidates in [backups, copied] where !candidates.isEmpty {
             var tried = evidence
             tried.add(candidates, of: cluster, served: served, at: clock.now)
-            guard let backup = backups.first(where: { $0.metadata.name == tried.backupName }),
-                let reach = try? await sources.lastRevision(of: backup, for: cluster)
-            else { continue }
-            tried.noteLog(reaching: reach)
-            evidence = tried
-            break
+            guard let backup = backups.first(where: { $0.metadata.name == tried.backupName }) else { continue }
+            do {
+                let reach: Int64 = try await sources.lastRevision(of: backup, for: cluster)
+                tried.noteLog(reaching: reach)
+                evidence = tried
+                break
+            } catch {
+                evidence.storageProblem = evidence.storageProblem ?? RestoreSources.problem(in: error)
+            }
         }
-        if let incarnation = evidence.searchedIncarnation(of: cluster, among: backups),
-            let latest = try? await sources.newestBackup(of: incarnation, for: cluster),
-            !backups.contains(where: { $0.storedName == latest.backup.name })
-        {
-            evidence.add(
-                unrecorded: latest.backup.name, of: latest.backup.cluster.incarnation, DataFigures(latest.backup),
-                reaching: latest.reach, finished: latest.backup.finished)
+        if let incarnation = evidence.searchedIncarnation(of: cluster, among: backups) {
+            do {
+                let latest = try await sources.newestBackup(of: incarnation, for: cluster)
+                if let copy = latest.copy, evidence.storageProblem == nil {
+                    evidence.storageProblem = "only its copy \(copy) gave a backup"
+                }
+                if !backups.contains(where: { $0.storedName == latest.backup.name }) {
+                    evidence.add(
+                        unrecorded: latest.backup.name, of: latest.backup.cluster.incarnation,
+                        DataFigures(latest.backup), reaching: latest.reach, finished: latest.backup.finished)
+                }
+            } catch {
+                evidence.storageProblem = evidence.storageProblem ?? RestoreSources.problem(in: error)
+            }
         }
         let comparer: SurvivorComparer = SurvivorComparer(
             cluster: cluster, remains: local.remains, sources: sources,

@@ -116,9 +116,9 @@ struct RestoreSources: Sendable {
 
     /// The newest backup of an incarnation or its continuation, and the last revision that it restores.
     ///
-    /// It needs no record, and is from the first storage that has one.
+    /// It needs no record, and is from the first storage that has one; `copy` names that storage if it is a copy.
     func newestBackup(of incarnation: String, for cluster: EtcdCluster) async throws
-        -> (backup: BackupManifest, reach: Int64)
+        -> (backup: BackupManifest, reach: Int64, copy: String?)
     {
         let wish: StateWish = StateWish(PastPoint(incarnation: incarnation))
         let (name, namespace): (String, String) = (cluster.metadata.name, cluster.metadata.namespace)
@@ -133,8 +133,21 @@ struct RestoreSources: Sendable {
             guard let newest = reader.catalog.manifests(of: found).last else {
                 throw RestoreFailure("BackupMissing", "it has no backup of the incarnation \(incarnation)", .over)
             }
-            return (newest, reader.catalog.reach(behind: newest))
+            return (newest, reader.catalog.reach(behind: newest), reader.catalog.copy)
         }
+    }
+
+    /// What has kept a search for backups from reading; nil if each storage has answered that it has none.
+    static func problem(in error: any Error) -> String? {
+        if let all = error as? CopyFallback.Failure {
+            if let first = problem(in: all.first) { return first + all.notes }
+            let hasUnreadCopy: Bool = all.copies.contains { problem(in: $0.error) != nil }
+            return hasUnreadCopy ? "the first storage has no such backup\(all.notes)" : nil
+        }
+        if let refusal = error as? KeyReadingError { return refusal.reason == .notFound ? nil : refusal.message }
+        if let failure = error as? RestoreFailure, failure.reason == "BackupMissing" { return nil }
+        if let failure = error as? ArchiveError, failure.code == .notFound { return nil }
+        return "\(error)"
     }
 
     /// The last writes of a backup and its change log up to a revision, from the first storage that reaches it.

@@ -79,6 +79,9 @@ public struct RecoveryChoice: Structure {
     public var time: Timestamp?
     public var message = ""
 
+    /// Whether it stands for a storage of backups that could not be read; `message` says why.
+    package var isUnreadStorage: Bool { isBackup && revision == nil }
+
     /// By how much the revision is increased if the cluster is created from this data; nil if it stays.
     ///
     /// - Parameter wish: The number that a user asked for; 0 keeps the revision.

@@ -67,6 +67,8 @@ package struct RecoveryEvidence: Equatable, Sendable {
     var unrecorded: [Loss] = []
     /// The hosts that could not be asked.
     var silentHosts: [String] = []
+    /// Why the storage of the backups could not be read; nil if it could, or was not asked.
+    package var storageProblem: String?
     /// The names of the members that a majority had outvoted; their revisions belong to another history.
     var outvoted: [String] = []
     var voters: Int = 3
@@ -136,7 +138,7 @@ package struct RecoveryEvidence: Equatable, Sendable {
         return Set(all.filter { $0 < best.data.revision })
     }
 
-    /// The choices, the one with the least loss first, and then the members whose data cannot be used.
+    /// The choices, the one with the least loss first, and then the members and the storage that cannot be used.
     var choices: [RecoveryChoice] {
         let sorted: [RecoveryChoice] = copies.ordered.map { choice($0, among: copies) }
         let wrong: [RecoveryChoice] = survivors.filter { outvoted.contains($0.name) }.map { survivor in
@@ -145,12 +147,21 @@ package struct RecoveryEvidence: Equatable, Sendable {
             choice.noteOtherHistory("its data differed from that of the majority")
             return choice
         }
-        return sorted + wrong
-            + (losses + unrecorded).sorted { $0.name < $1.name }.map { loss in
-                var choice = RecoveryChoice()
-                (choice.name, choice.message) = (loss.name, loss.reason)
-                return choice
-            }
+        let lost: [RecoveryChoice] = (losses + unrecorded).sorted { $0.name < $1.name }.map { loss in
+            var choice = RecoveryChoice()
+            (choice.name, choice.message) = (loss.name, loss.reason)
+            return choice
+        }
+        return sorted + wrong + lost + unreadStorage
+    }
+
+    private var unreadStorage: [RecoveryChoice] {
+        guard let storageProblem else { return [] }
+        var choice: RecoveryChoice = RecoveryChoice()
+        choice.name = "storage"
+        choice.isBackup = true
+        choice.message = "the backup storage could not be read, and may have newer data: \(storageProblem)"
+        return [choice]
     }
 
     private func choice(_ copy: RecoveryCopies.Copy, among copies: RecoveryCopies) -> RecoveryChoice {

@@ -232,14 +232,7 @@ package enum RecoveryStep {
             recovery.phase = .waiting
             (recovery.choices, recovery.damagedMembers) = (found.choices, found.damagedMembers)
             recovery.surveyTime = now.wholeSeconds
-            recovery.message =
-                found.choices.first { $0.revision != nil }
-                .map { best in
-                    best.lacksWritesOf.isEmpty
-                        ? "\(best.name) has the newest data that is left, with revision \(best.revision ?? 0)"
-                        : "\(([best.name] + best.lacksWritesOf).listed) have different histories; a user has to choose"
-                }
-                ?? "no usable data is left"
+            recovery.message = summary(of: found.choices)
             step.record.status.recovery = recovery
             end(.succeeded, recovery.message, &step, now)
         case .failed(let error):
@@ -247,6 +240,19 @@ package enum RecoveryStep {
             refuse(recovery, for: error, &step, now)
         }
         step.next = .again(after: .zero, because: "the result of the comparison is stored")
+    }
+
+    /// The result of a survey in one sentence.
+    static func summary(of choices: [RecoveryChoice]) -> String {
+        let unread: String? = choices.first { $0.isUnreadStorage }?.message
+        let extent: String = unread == nil ? "is left" : "was found"
+        let end: String = unread.map { "; \($0)" } ?? ""
+        guard let best = choices.first(where: { $0.revision != nil }) else { return "no usable data \(extent)\(end)" }
+        guard best.lacksWritesOf.isEmpty else {
+            let names: [String] = [best.name] + best.lacksWritesOf
+            return "\(names.listed) have different histories; a user has to choose\(end)"
+        }
+        return "\(best.name) has the newest data that \(extent), with revision \(best.revision ?? 0)\(end)"
     }
 
     private static func refuse(

@@ -245,4 +245,23 @@ struct RecoveryEvidenceTests {
         let wanted: [String?] = expected == "b" ? ["b", nil, nil] : [nil, "later", "one"]
         #expect(names == wanted && restore.latest)
     }
+
+    @Test(
+        "A storage that could not be read shows among the choices, and no data is called the newest that is left",
+        arguments: [
+            (true, false, "b has the newest data that is left, with revision 80"),
+            (true, true, "b has the newest data that was found, with revision 80"),
+            (false, false, "no usable data is left"),
+            (false, true, "no usable data was found"),
+        ] as [(Bool, Bool, String)])
+    func unreadStorage(hasBackup: Bool, isUnread: Bool, start: String) {
+        var evidence: RecoveryEvidence = RecoveryEvidence()
+        if hasBackup { evidence.backup = Self.backup(80) }
+        if isUnread { evidence.storageProblem = "s3://vault: denied" }
+        let end: String = "; the backup storage could not be read, and may have newer data: s3://vault: denied"
+        let expected: String = isUnread ? start + end : start
+        #expect(RecoveryStep.summary(of: evidence.choices) == expected)
+        let isShown: Bool = Self.ranking(evidence).last == "storage unusable"
+        #expect(isShown == isUnread)
+    }
 }
