@@ -134,7 +134,7 @@ struct RecoveryJob: Job {
                 evidence.storageProblem = evidence.storageProblem ?? RestoreSources.problem(in: error)
             }
         }
-        if let incarnation = evidence.searchedIncarnation(of: cluster, among: backups) {
+        if let incarnation = evidence.searchedIncarnation(of: cluster, among: backups, served: served) {
             do {
                 let latest = try await sources.newestBackup(of: incarnation, for: cluster)
                 if let copy = latest.copy, evidence.storageProblem == nil {

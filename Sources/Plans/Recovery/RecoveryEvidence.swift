@@ -320,13 +320,19 @@ extension RecoveryEvidence {
 
     /// The incarnation whose latest state in the storage is to be read; nil if a member has data, or nothing is stored.
     ///
-    /// A restored controller has no records of the backups that were made after its own.
-    package func searchedIncarnation(of cluster: EtcdCluster, among backups: [EtcdBackup]) -> String? {
+    /// A restored controller has no records of the backups that were made after its own. `served` has the
+    /// incarnations under which the cluster has served, the last one first.
+    package func searchedIncarnation(of cluster: EtcdCluster, among backups: [EtcdBackup], served: [String]) -> String?
+    {
         guard ranked.isEmpty, cluster.spec.backup != nil else { return nil }
         guard cluster.isRecoveryBegun else { return cluster.acceptedIncarnation }
         // The incarnation of a recovery that has failed has no backups.
-        return cluster.status.restore?.cluster?.incarnation
-            ?? backups.first { $0.metadata.name == backupName }?.status.incarnation
+        if let restored = cluster.status.restore?.cluster?.incarnation { return restored }
+        if let recorded = backups.first(where: { $0.metadata.name == backupName }) {
+            return recorded.status.incarnation
+        }
+        // From an incarnation without backups, the search goes on to the last one since the record was created.
+        return served.first ?? cluster.status.incarnation
     }
 
     /// Takes a backup without a record, unless the one with a record reaches further.

@@ -13,6 +13,7 @@ struct ContinuationTests {
         ([("own", 110, 5), ("rebuilt", 130, 1000)], "rebuilt"),
         ([("own", 110, 5), ("rebuilt", 130, 1000), ("recovered", 150, 2000)], "recovered"),
         ([("rebuilt", 130, 1000)], "rebuilt"),
+        ([("before", 50, 9000), ("first", 110, 5), ("second", 130, 1000)], "second"),
         ([("before", 50, 9000)], "own"),
         ([("before", 50, 9000), ("own", 110, 5), ("rebuilt", 130, 1000)], "rebuilt"),
         ([("beside", 105, 900), ("own", 110, 5), ("beside", 130, 1000)], "own"),

@@ -230,7 +230,7 @@ struct RecoveryEvidenceTests {
         cluster.status.incarnation = "one"
         var evidence: RecoveryEvidence = RecoveryEvidence()
         evidence.backup = Self.backup(80, logged: 90)
-        #expect(evidence.searchedIncarnation(of: cluster, among: []) == "one")
+        #expect(evidence.searchedIncarnation(of: cluster, among: [], served: []) == "one")
         var figures: DataFigures = DataFigures()
         figures.revision = 85
         evidence.add(unrecorded: "later", of: "one", figures, reaching: reach, finished: .now)
@@ -263,5 +263,34 @@ struct RecoveryEvidenceTests {
         #expect(RecoveryStep.summary(of: evidence.choices) == expected)
         let isShown: Bool = Self.ranking(evidence).last == "storage unusable"
         #expect(isShown == isUnread)
+    }
+
+    @Test(
+        "After a failed attempt the storage is searched, also if no record names a former incarnation",
+        arguments: [
+            ("restored", true, ["served"], "restored"),
+            (nil, true, ["served"], "recorded"),
+            (nil, false, ["served", "older"], "served"),
+            (nil, false, [], "failed"),
+        ] as [(String?, Bool, [String], String)])
+    func searchAfterFailure(restored: String?, hasRecord: Bool, served: [String], expected: String) {
+        var cluster: EtcdCluster = EtcdCluster()
+        cluster.spec.backup = BackupPolicy()
+        cluster.status.incarnation = "failed"
+        cluster.status.recovery = ClusterRecoveryStatus()
+        cluster.status.recovery?.startTime = Timestamp(secondsSinceEpoch: 1000)
+        cluster.status.restore = ClusterRestoreStatus()
+        if let restored {
+            var owner: BackedUpCluster = BackedUpCluster()
+            owner.incarnation = restored
+            cluster.status.restore?.cluster = owner
+        }
+        var record: EtcdBackup = EtcdBackup()
+        record.metadata.name = "b"
+        record.status.incarnation = "recorded"
+        var evidence: RecoveryEvidence = RecoveryEvidence()
+        if hasRecord { evidence.backup = Self.backup(80) }
+        let records: [EtcdBackup] = hasRecord ? [record] : []
+        #expect(evidence.searchedIncarnation(of: cluster, among: records, served: served) == expected)
     }
 }
