@@ -12,6 +12,8 @@ struct MemoryReturn {
         case approve(RecoveryChoice)
         /// Nothing is left, and the spec does not accept an empty cluster.
         case askForConsent
+        /// Nothing was found, but the storage may have a backup; the text says why it cannot be read.
+        case awaitStorage(String)
         /// The data that is left has two histories, between which only a person chooses (`DataChoice`).
         case askForChoice([String])
     }
@@ -60,6 +62,9 @@ struct MemoryReturn {
             let isOver = last.type == .recover && last.state == .succeeded
             return isOver || now - end >= Self.pause ? .survey : .wait
         }
+        if best(among: recovery.choices) == nil, let storage = recovery.choices.first(where: \.isUnreadStorage) {
+            return now - end >= Self.pause ? .survey : .awaitStorage(storage.message)
+        }
         guard let choice = choice(among: recovery.choices) else { return .askForConsent }
         let rivals: [String] = choice.lacksWritesOf.filter { !doubtful.contains($0) }
         guard rivals.isEmpty else { return .askForChoice([choice.name] + rivals) }
@@ -87,6 +92,11 @@ struct MemoryReturn {
             guard cluster.status.recovery?.message != message else { return }
             step.record.status.recovery?.message = message
             return step.error("NothingToRestore", message, at: now)
+        case .awaitStorage(let problem):
+            let message: String = "the members lost their data in memory, and the cluster stays down: \(problem)"
+            guard cluster.status.recovery?.message != message else { return }
+            step.record.status.recovery?.message = message
+            return step.error("StorageUnread", message, at: now)
         case .askForChoice(let names):
             let recover: ShellCommand = cluster.metadata.command("recover \(cluster.metadata.name) --dry-run")
             let message: String =
@@ -110,9 +120,13 @@ struct MemoryReturn {
         step.next = .again(after: .zero, because: "the recovery is stored before it begins")
     }
 
+    private func best(among choices: [RecoveryChoice]) -> RecoveryChoice? {
+        choices.first { $0.revision != nil && ($0.isBackup || !doubtful.contains($0.name)) }
+    }
+
     /// The data with the least loss; nil if there is none, and the cluster must not start empty.
     private func choice(among choices: [RecoveryChoice]) -> RecoveryChoice? {
-        let best = choices.first { $0.revision != nil && ($0.isBackup || !doubtful.contains($0.name)) }
+        let best: RecoveryChoice? = self.best(among: choices)
         guard best != nil || cluster.spec.storage.acceptDataLoss == true else { return nil }
         // The machines may have restarted again before the controller saw the revision of the last recovery.
         let seen = [cluster.status.revision, cluster.history?.highestRevision, cluster.status.restore?.revision]

@@ -215,6 +215,14 @@ struct ResourcePlanTests {
         other.cluster.status.recovery?.choices[0].lacksWritesOf = ["backup"]
         #expect(other.follow() == ["HistoriesDiffer"] && other.cluster.recoveredChoice == nil)
 
+        other = scene
+        other.find([("m-0", 90), ("backup", 80)])
+        other.cluster.status.recovery?.choices[1].revision = nil
+        other.cluster.spec.storage.acceptDataLoss = true
+        #expect(other.follow() == ["StorageUnread"] && other.cluster.recoveredChoice == nil)
+        other.cluster.status.operation?.completionTime = other.now - .seconds(30)
+        #expect(other.follow().contains("SurveyStarted"))
+
         scene.find([("m-0", 90)])
         #expect(scene.follow() == ["NothingToRestore"] && scene.follow() == [])
         scene.cluster.spec.storage.acceptDataLoss = true
