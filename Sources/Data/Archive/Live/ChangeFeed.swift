@@ -1,5 +1,5 @@
 public import Etcd
-import Model
+package import Model
 import Synchronization
 import Transport
 
