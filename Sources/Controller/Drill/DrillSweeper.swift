@@ -23,7 +23,7 @@ public struct DrillSweeper: Component {
             do {
                 try await sweep()
             } catch  where !Task.isCancelled {
-                logger.warning("Former trial restores could not be cleaned up", ["error": .describing(error)])
+                logger.warning("Former trial restores could not be cleaned up", ["error": .text("\(error)")])
             } catch {
                 return
             }
