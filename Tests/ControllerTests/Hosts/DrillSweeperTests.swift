@@ -45,7 +45,7 @@ struct DrillSweeperTests {
             let running = try await host.homes().filter { $0.pid != nil }
             #expect(running.map(\.owner?.cluster) == ["default/orders"])
             #expect(runningMembers(under: parts.members).count == 1)
-            #expect(try await host.quarantined().map(\.owner?.cluster) == ["default/\(Self.drill)"])
+            #expect(try host.quarantined().map(\.owner?.cluster) == ["default/\(Self.drill)"])
         }
     }
 }
