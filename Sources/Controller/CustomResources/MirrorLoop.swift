@@ -16,6 +16,8 @@ final class MirrorLoop: Component {
 
     /// Secrets are read by name, so they have no watch; a larger fleet reads them less often.
     private static let polling: (least: Duration, forEach: Duration) = (.seconds(30), .milliseconds(50))
+    private static let finalizersStay: String =
+        "The finalizers in the controller's namespace stay; before you delete it, run lodestone crd release"
 
     let name: String = "custom resources"
 
@@ -242,17 +244,18 @@ final class MirrorLoop: Component {
         do throws(StoreError) {
             known = try await store.readable(EtcdHostPool.self).objects
         } catch {
-            return logger.warning(
-                "The finalizers in the controller's namespace stay; before you delete it, run lodestone crd release",
-                ["error": .describing(error)])
+            return logger.warning(Self.finalizersStay, ["error": .describing(error)])
         }
         guard let pool = known.first(where: { $0.mirrors(ownNamespace) }),
             let watch = watches.withLock({ $0[pool.metadata.name] })
         else { return }
         let deadline: ContinuousClock.Instant = .now + .seconds(10)
         for id in watch.resources(in: ownNamespace).keys {
-            // The manual has the command for a finalizer that stays.
-            try? await ResourceRequests(api: watch.connection.api, id: id).release(before: deadline)
+            do throws(KubernetesError) {
+                try await ResourceRequests(api: watch.connection.api, id: id).release(before: deadline)
+            } catch {
+                if error.status != 404 { logger.warning(Self.finalizersStay, ["error": .describing(error)]) }
+            }
         }
     }
 }

@@ -26,7 +26,8 @@ struct ResourceRequests: Sendable {
     /// Removes Lodestone's finalizer from the resource as it is now; a watch that has ended lacks the last changes.
     func release(before deadline: ContinuousClock.Instant) async throws(KubernetesError) {
         while .now < deadline {
-            let resource: CustomResource = CustomResource(try await api.send("GET", path))
+            // The role of the controller has no `get`, and an empty patch answers with the resource too.
+            let resource: CustomResource = CustomResource(try await api.send("PATCH", path, [:], as: .mergePatch))
             guard resource.hasFinalizer else { return }
             do throws(KubernetesError) {
                 _ = try await setFinalizers(resource.finalizers.filter { $0 != CustomKind.finalizer }, of: resource)

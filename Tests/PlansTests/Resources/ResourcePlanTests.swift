@@ -220,7 +220,7 @@ struct ResourcePlanTests {
         other.cluster.status.recovery?.choices[1].revision = nil
         other.cluster.spec.storage.acceptDataLoss = true
         #expect(other.follow() == ["StorageUnread"] && other.cluster.recoveredChoice == nil)
-        other.cluster.status.operation?.completionTime = other.now - .seconds(30)
+        other.now = other.now + .seconds(30)
         #expect(other.follow().contains("SurveyStarted"))
 
         scene.find([("m-0", 90)])
