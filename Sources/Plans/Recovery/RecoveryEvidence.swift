@@ -331,7 +331,7 @@ extension RecoveryEvidence {
         if let recorded = backups.first(where: { $0.metadata.name == backupName }) {
             return recorded.status.incarnation
         }
-        // From an incarnation without backups, the search goes on to the last one since the record was created.
+        // From an incarnation without backups, the search continues to the last one since the record was created.
         return served.first ?? cluster.status.incarnation
     }
 

@@ -30,14 +30,14 @@ struct DrillSweeperTests {
             }
             try await parts.services.drillSweeper(logger: .silent).sweep()
             #expect(try await host.homes().count { $0.pid != nil } == 2)
-            #expect(try host.stagedClusters().count == 2)
+            #expect(try host.room.clusters().count == 2)
         }
         let loops = isFormerLeader ? nil : ControllerLoops.Options()
         try await ControllerParts.run(loops: loops, in: directory, store: "new-store") { parts in
             let host = parts.services.local.own
             if isFormerLeader {
                 try await parts.services.drillSweeper(logger: .silent).sweep()
-                #expect(try host.stagedClusters().isEmpty)
+                #expect(try host.room.clusters().isEmpty)
             } else {
                 try await eventually("the search has ended") { !parts.services.orphans.metrics.isEmpty }
                 #expect(parts.services.orphans.findings.map(\.members) == [["orders-0"]])

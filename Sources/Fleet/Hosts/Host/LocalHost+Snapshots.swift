@@ -5,16 +5,11 @@ public import Model
 import System
 internal import Threads
 
-/// Snapshots are kept in `.restore/<uid of the cluster>` below the data root until the members have their data.
+/// Snapshots are kept in the `StagingRoom` until the members have their data.
 extension LocalHost {
-    private var stagingRoot: String { "\(root.path)/.restore" }
+    package var room: StagingRoom { StagingRoom(below: root.path) }
 
-    package func staging(of cluster: String) -> String { "\(stagingRoot)/\(cluster)" }
-
-    /// The uids of the clusters for which the host has a snapshot, or a part of one.
-    package func stagedClusters() throws -> Set<String> {
-        Set(try WorkDirectory(stagingRoot).names().map { name in String(name.prefix { $0 != "." }) })
-    }
+    package func staging(of cluster: String) -> String { room.directory(of: cluster) }
 
     package func snapshot(of cluster: String) -> String { "\(staging(of: cluster))/snapshot.db" }
 
@@ -147,7 +142,7 @@ extension LocalHost {
 
     /// Removes the staged snapshot of a cluster, and the copies of surveyed data.
     public func removeStaged(for cluster: String) async throws {
-        let (directory, objects) = (staging(of: cluster), objects(for: cluster))
+        let (directory, objects) = (staging(of: cluster), room.objects(for: cluster))
         verified.forget(snapshot(of: cluster))
         try await SurvivorCopy.remove(directory)
         try await BlockingTask.run { try LocalFiles.removeTree(objects) }
@@ -159,14 +154,11 @@ extension LocalHost {
         try await BlockingTask.run { try LocalFiles.makeDirectory(directory) }
     }
 
-    /// The directory for stored objects that were sent for a new cluster.
-    func objects(for cluster: String) -> String { "\(staging(of: cluster)).objects" }
-
     /// Stores a piece of an object that a controller sends.
     func receiveObject(_ message: Value) throws -> SentObject {
         let (key, cluster) = (try ObjectKey(.read(message["key"])), try String.read(message["staging"]))
         let (position, size) = (try Int.read(message["position"]), try Int.read(message["size"]))
-        let (directory, bytes) = (objects(for: cluster), try WireBytes.read(message["bytes"]).bytes)
+        let (directory, bytes) = (room.objects(for: cluster), try WireBytes.read(message["bytes"]).bytes)
         let path = "\(directory)/\(key)"
         var present = LocalFiles.size(path) ?? 0
         // Such a file belongs to another object with the same name.

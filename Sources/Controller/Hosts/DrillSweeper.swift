@@ -33,7 +33,7 @@ public struct DrillSweeper: Component {
     /// Ends the members that no record has, and removes the snapshots of clusters that are deleted.
     func sweep() async throws {
         // The host is read first, because a record exists before its files.
-        let (homes, staged): ([MemberHome], Set<String>) = (try await host.homes(), try host.stagedClusters())
+        let (homes, staged): ([MemberHome], Set<String>) = (try await host.homes(), try host.room.clusters())
         guard !homes.isEmpty || !staged.isEmpty else { return }
         let claims: OrphanWatch.Claims = OrphanWatch.Claims(of: try await store.list(EtcdCluster.self))
         _ = try await Self.end(among: OrphanWatch.unclaimed(homes, on: host.name, by: claims), on: host, logger: logger)
