@@ -166,23 +166,25 @@ package struct PeerSurvey: Sendable {
     }
 
     /// An etcd that ends at each start seems to reject the certificate if it cuts a handshake, so it is asked again.
-    package func ask(_ member: EtcdMember) async -> PeerSighting {
-        var seen: PeerSighting = await askOnce(member)
+    private func askPatiently(_ member: EtcdMember, isLocal: Bool) async -> PeerSighting {
+        var seen: PeerSighting = await askOnce(member, isLocal: isLocal)
         for _ in 1...2 where seen.distrust != nil && !seen.hasUntrustedPeerPort {
             try? await Task.sleep(for: .milliseconds(300))
-            seen = await askOnce(member)
+            seen = await askOnce(member, isLocal: isLocal)
         }
         return seen
     }
+
+    package func ask(_ member: EtcdMember) async -> PeerSighting { await askPatiently(member, isLocal: false) }
 
     /// Asks the member of this node where it listens; the caller knows that it runs with the data of this ID.
     func askLocally(_ own: EtcdMember, as id: MemberID) async -> PeerSighting {
         var member: EtcdMember = own
         member.id = id
-        return await askOnce(member, isLocal: true)
+        return await askPatiently(member, isLocal: true)
     }
 
-    private func askOnce(_ member: EtcdMember, isLocal: Bool = false) async -> PeerSighting {
+    private func askOnce(_ member: EtcdMember, isLocal: Bool) async -> PeerSighting {
         var seen: PeerSighting = PeerSighting(member: member)
         let end: ContinuousClock.Instant = .now + Self.patience
         let peerURLs: [String] = isLocal ? local.peer : member.peerAddresses
