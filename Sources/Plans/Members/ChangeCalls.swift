@@ -93,6 +93,7 @@ package struct ChangeCalls: Equatable, Sendable {
         case .retire: try retire(try Self.planned(action, in: cluster), for: action, list)
         case .restart:
             if let id { try QuorumGuard.checkStop(of: id, among: list.voters) }
+            storePeerURLs(before: try Self.planned(action, in: cluster), of: cluster, list)
             handOver(to: list.successor(of: id), in: list)
             try restart(action, in: cluster)
         case .stop:
@@ -108,7 +109,8 @@ package struct ChangeCalls: Equatable, Sendable {
             guard !member.isLearner, !own.otherPeerURL.isEmpty else {
                 throw ChangeRefusal(reason: "NotReady", description: "\(action.member) cannot change its address yet")
             }
-            if member.peerURLs != [url] { calls = [.update(member.id, peerURL: url)] }
+            // Another member can list another URL, so this list does not show that the change is made.
+            calls = [.update(member.id, peerURL: url)]
             result.peerURL = url
             result.message = "the members reach \(action.member) at \(url)"
         case .enableDowngrade:
@@ -225,6 +227,18 @@ package struct ChangeCalls: Equatable, Sendable {
                 reason: "StillMember", description: "\(member.name) is still in the member list, so its data stays")
         }
         calls.append(.member(.retire(member, for: action.cause, reason: action.reason)))
+    }
+
+    /// Gives each voter its peer URL again, when the first member is prepared for the upgrade from etcd 3.5.
+    ///
+    /// Up to 3.5.19, a new URL reaches only the v2 store, and 3.6 would continue with the former one in the database.
+    private mutating func storePeerURLs(before member: MemberStatus, of cluster: EtcdCluster, _ list: ConfirmedMembers)
+    {
+        let lines: [Int?] = cluster.plannedMembers.map { EtcdVersion($0.settings?.version ?? "")?.minor }
+        guard member.settings?.forcesRaftSnapshot == true, lines.allSatisfy({ $0 == 5 }) else { return }
+        for voter in list.members where !voter.isLearner && voter.peerURLs.count == 1 {
+            calls.append(.update(voter.id, peerURL: voter.peerURLs[0]))
+        }
     }
 
     private mutating func restart(_ action: ClusterAction, in cluster: EtcdCluster) throws(ChangeRefusal) {

@@ -70,6 +70,31 @@ struct ChangeCallsTests {
         #expect(Self.calls(type, member, states) == expected)
     }
 
+    @Test(
+        "The voters get their peer URLs again before the first one leaves etcd 3.5",
+        arguments: [("3.5.30", true, 3), ("3.5.30", false, 0), ("3.6.12", true, 0)])
+    func storedPeerURLs(other: String, isPrepared: Bool, count: UInt64) throws {
+        var cluster = Self.cluster
+        for index in cluster.status.members.indices {
+            cluster.status.members[index].settings = MemberSettings()
+            cluster.status.members[index].settings?.version = index == 2 ? other : "3.5.30"
+        }
+        cluster.status.members[1].settings?.forcesRaftSnapshot = isPrepared ? true : nil
+        let action = ClusterAction(.restart, "m-2", id: "2", for: .version, because: "test")
+        let updates = (0..<count).map { ChangeCalls.Call.update(MemberID($0 + 1), peerURL: "peer-\($0 + 1)") }
+        let calls = try ChangeCalls(for: action, in: cluster, among: Self.list("sssl")).calls
+        #expect(calls == updates + [.member(.restart(cluster.status.members[1]))])
+    }
+
+    @Test("A peer URL is sent although one list has it, because another member may list the former one")
+    func repeatedPeerURL() throws {
+        var cluster = Self.cluster
+        cluster.status.members[1].otherPeerURL = "https://peer-2"
+        let action = ClusterAction(.changePeerURL, "m-2", id: "2", for: .certificates, because: "test")
+        #expect(
+            try ChangeCalls(for: action, in: cluster, among: Self.list("sss")).calls == [.update(2, peerURL: "peer-2")])
+    }
+
     @Test("A new member never copies the data of an accused leader")
     func wrongLeader() {
         #expect(Self.calls(.join, 4, "sss", differing: ["2"]) == "add peer-4")
