@@ -87,6 +87,7 @@ package struct ScheduleStep {
         if case .failed(let error) = facts.recording, let lost = (error as? BackupFailure)?.lostRevision {
             ClusterIdentity.noteFork(&step.record, lacking: lost)
         }
+        if isForkExplained(in: step.record) { step.record.status.history?.forkedRevision = nil }
         guard let policy = cluster.spec.backup else {
             // The stage of the copies still has to end their jobs.
             step.record.status.backup = facts.backups.isEmpty && copies.isEmpty ? nil : plan.status(nextTime: nil)
@@ -146,6 +147,18 @@ package struct ScheduleStep {
                     plan: current, retention: policy.retention, place: place,
                     prunesLog: !wentBack && conflict == nil
                         && cluster.status.doubtedMembers.allSatisfy(\.followed.isEmpty)))
+    }
+
+    /// Whether a member that was outvoted later may have been the only one that lacked the change of the log.
+    ///
+    /// The log then continues at the others, and finds the fork again if they lack the change too.
+    private static func isForkExplained(in cluster: EtcdCluster) -> Bool {
+        guard let history = cluster.history, history.forkedRevision != nil, let seen = history.seenTime else {
+            return false
+        }
+        return cluster.status.doubtedMembers.contains { member in
+            member.isOutvoted && !member.isCleared && member.agreedTime.map { $0 <= seen } ?? false
+        }
     }
 
     /// The conflict about the folder that a former controller has found, until this one has judged the folder.

@@ -42,6 +42,20 @@ struct ScheduleStepTests {
     }
 
     @Test(
+        "A loss that the log has found ends when a member is outvoted that has not agreed since",
+        arguments: [(-30, true, false), (30, true, true), (nil, true, true), (-30, false, true)] as [(Int?, Bool, Bool)]
+    )
+    func explainedFork(agreed: Int?, isOutvoted: Bool, isLoss: Bool) {
+        var (cluster, history, member) = (Self.cluster().0, ClusterHistoryStatus(), DoubtedMember())
+        (history.clusterID, history.highestRevision, history.forkedRevision) = ("7", 366, 343)
+        history.seenTime = Self.now
+        (member.isOutvoted, member.agreedTime) = (isOutvoted, agreed.map { Self.now + .seconds($0) })
+        (cluster.status.history, cluster.status.doubtedMembers) = (history, [member])
+        let facts = ScheduleFacts([], of: cluster, defaultDirectory: "/new", at: Self.now)
+        #expect(ScheduleStep.step(cluster, facts, now: Self.now).step.record.history?.wentBack == isLoss)
+    }
+
+    @Test(
         "Backups in a directory that another controller lacks are not ready",
         arguments: [([], "True BackupSucceeded"), (["two"], "Unknown StorageNotShared")])
     func unshared(lacking: [String], expected: String) throws {
