@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Measures repairs of a large database with each executable in turns, and prints a table in Markdown.
 
-local: a backup is restored to three members with TLS. Two lose their data during writes, and the cluster is recovered.
-The memory is the controller's peak. It needs twelve times the size of the database in /var/tmp.
+local: a backup is made, and restored to three members with TLS. Two lose their data during writes, and the cluster is
+recovered. The memory is the controller's peak. It needs twelve times the size of the database in /var/tmp.
 node: the repairs of repair.sh, which needs root. The memory is the command's peak.
 
 Each ratio is a time divided by that of the first executable. The memory of etcd is not counted.
@@ -88,9 +88,9 @@ def measure_local(directory: str, size: int) -> Figures:
     lab.require("apply", "-f", "-", text=json.dumps(manifest))
     lab.require("wait", "ec/a", "--timeout", "140s")
     fill(lab, "a", size)
-    lab.require("backup", "a", limit=LIMIT)
-    figures = {"Local: a restore to three members": timed(
-        lab, "restore", "b", "--source-cluster", "a", "--latest", "--size", "3", "--without", "backup")}
+    figures = {"Local: a backup": timed(lab, "backup", "a")}
+    figures["Local: a restore to three members"] = timed(
+        lab, "restore", "b", "--source-cluster", "a", "--latest", "--size", "3", "--without", "backup")
     lab.require("delete", "ec", "a", "--unprotect", "--yes")
     keys = lose_majority(lab, "b")
     figures["Local: a recovery from one member"] = timed(lab, "recover", "b", "--yes")
