@@ -30,7 +30,7 @@ struct ResourceRequests: Sendable {
             let resource: CustomResource = CustomResource(try await api.send("PATCH", path, [:], as: .mergePatch))
             guard resource.hasFinalizer else { return }
             do throws(KubernetesError) {
-                _ = try await setFinalizers(resource.finalizers.filter { $0 != CustomKind.finalizer }, of: resource)
+                _ = try await setFinalizers(resource.foreignFinalizers, of: resource)
                 return
             } catch {
                 guard error.status == 409 else { throw error }

@@ -59,6 +59,9 @@ package struct CustomResource: Equatable, Sendable {
 
     package var hasFinalizer: Bool { finalizers.contains(CustomKind.finalizer) }
 
+    /// The finalizers that stay when Lodestone lets the resource go.
+    package var foreignFinalizers: [String] { finalizers.filter { $0 != CustomKind.finalizer } }
+
     /// A digest of everything that its record gets; it begins with that of the spec.
     var digest: String { "\(specDigest)-\(PodNames.digest(Value.array([labels.encoded, requests.encoded]).json))" }
     var specDigest: String { PodNames.digest(spec.json) }

@@ -135,6 +135,6 @@ package struct MirrorStep {
 
     private func release(_ resource: CustomResource, _ event: MirrorWarning?) -> MirrorEffect? {
         guard resource.hasFinalizer else { return nil }
-        return .setFinalizers(resource.finalizers.filter { $0 != CustomKind.finalizer }, event.map { [$0] } ?? [])
+        return .setFinalizers(resource.foreignFinalizers, event.map { [$0] } ?? [])
     }
 }
