@@ -187,10 +187,13 @@ struct RecoverCommand: Command {
                 "\(names.listed) have different histories, and each choice may lose writes; nothing was changed"
                     + names.map { "\nto keep the writes of \($0.inert), add --from \(shell: $0)" }.joined())
         }
-        guard !hasNewerCopy || !isApproved || source != nil else {
+        let doubt: String? =
+            hasNewerCopy
+            ? "another cluster has newer data"
+            : choice.unreadRival(among: choices).map { _ in "the storage could not be read, and may have newer data" }
+        if let doubt, isApproved, source == nil {
             throw CommandFailure(
-                "another cluster has newer data, so \"--yes\" chooses nothing; to lose those writes, add --from \(shell: choice.name)"
-            )
+                "\(doubt), so \"--yes\" chooses nothing; to lose those writes, add --from \(shell: choice.name)")
         }
         let question = "Create etcdcluster/\(cluster) again from \(choice.consequence)?"
         guard try isApproved || session.console.ask(question, to: "recover") else {

@@ -82,6 +82,13 @@ public struct RecoveryChoice: Structure {
     /// Whether it stands for a storage of backups that could not be read; `message` says why.
     package var isUnreadStorage: Bool { isBackup && revision == nil }
 
+    /// The storage that could not be read, if it may have writes that this choice lacks.
+    ///
+    /// A member that has every revision that is known is as new as the change log.
+    package func unreadRival(among choices: [RecoveryChoice]) -> RecoveryChoice? {
+        isBackup || lostRevisions ?? 0 > 0 ? choices.first(where: \.isUnreadStorage) : nil
+    }
+
     /// By how much the revision is increased if the cluster is created from this data; nil if it stays.
     ///
     /// - Parameter wish: The number that a user asked for; 0 keeps the revision.

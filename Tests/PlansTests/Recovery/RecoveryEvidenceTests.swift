@@ -266,6 +266,21 @@ struct RecoveryEvidenceTests {
     }
 
     @Test(
+        "An unread storage is a rival of a backup, and of a member that lacks known writes",
+        arguments: [
+            (true, 0, true, true), (true, 5, false, false), (false, 5, true, true), (false, 0, true, false),
+            (false, nil, true, false),
+        ] as [(Bool, Int64?, Bool, Bool)])
+    func unreadRival(isBackup: Bool, lost: Int64?, isUnread: Bool, expected: Bool) {
+        var evidence: RecoveryEvidence = RecoveryEvidence()
+        if isUnread { evidence.storageProblem = "s3://vault: denied" }
+        var choice: RecoveryChoice = RecoveryChoice()
+        (choice.isBackup, choice.revision, choice.lostRevisions) = (isBackup, 80, lost)
+        let rival: String? = choice.unreadRival(among: [choice] + evidence.choices)?.name
+        #expect(rival == (expected ? "storage" : nil))
+    }
+
+    @Test(
         "After a failed attempt the storage is searched, also if no record names a former incarnation",
         arguments: [
             ("restored", true, ["served"], "restored"),
