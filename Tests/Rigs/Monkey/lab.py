@@ -29,6 +29,7 @@ class Lab:
         self.root = f'{out}/memory'
         self.data = f'{self.root}/controller0'
         self.controllers, self.agents = [], {}
+        self.schemes = {}  # What `lodestone endpoints` has last given for each address.
         self.connections = Connections(f'{self.data}/api/ca.crt')
         self.environment = {'PATH': os.environ['PATH'], 'HOME': self.root, 'NO_COLOR': '1',
                             'LODESTONE_KUBECONFIG': f'{self.data}/kubeconfig'}
@@ -175,12 +176,18 @@ class Lab:
             return None
         if 'https' in said and not self.run('endpoints', name, *options, '--certificates', folder, quiet=True):
             return None
+        self.schemes.update(url.split('://')[::-1] for url in urls)
         return urls, folder
 
-    @staticmethod
-    def members(name):
+    def url(self, member):
+        """In a change of TLS, a member still advertises the old way, and Lodestone waits for all who use that."""
+        advertised, address = member['advertise-client-urls'].split(',')[0].split('://')
+        scheme = self.schemes.get(address, advertised)
+        return f'{scheme if f"{scheme}://" in member["listen-client-urls"] else advertised}://{address}'
+
+    def members(self, name):
         """The running members of a cluster, by their flags, with 'pid' and 'url'."""
         found = [dict((word[2:].partition('=')[::2] for word in words if word.startswith('--')), pid=pid)
                  for pid, words in processes('--advertise-client-urls=').items()]
-        return sorted((dict(member, url=member['advertise-client-urls'].split(',')[0]) for member in found
+        return sorted((dict(member, url=self.url(member)) for member in found
                        if f'/default/{name}/' in member['data-dir']), key=lambda member: member['name'])
