@@ -68,8 +68,17 @@ def check_silence(life: Life, reader: Reader) -> None:
         life.complain('stale', f'{reader.cluster} still answers a forgotten reader after {limit} s')
 
 
-def let_writes_in(move: Migration, name: str, count: int) -> None:
-    """A person disarms the alarm of a retired cluster that still answers, and writes there."""
+def lacks_lease(life: Life, name: str, lease: int) -> bool:
+    granted = []
+    by_hand(life, name, lambda etcd: granted.append(first(etcd.call('Lease/LeaseTimeToLive', (1, lease)), 4)))
+    return granted == [0]
+
+
+def let_writes_in(move: Migration, name: str, count: int, is_lease_lost: bool = False) -> None:
+    """A person disarms the alarm of a retired cluster that still answers, and writes there.
+
+    A lease that is renewed only there is critical by itself, so its finding says nothing about the writes.
+    """
     life, prefix, frozen = move.life, f'hand/{move.life.step}/late/', []
 
     def is_frozen() -> bool:
@@ -80,7 +89,8 @@ def let_writes_in(move: Migration, name: str, count: int) -> None:
     def is_reported() -> bool:
         findings = dig(life.lab.report(name), 'findings', []) + [
             found.get('finding', {}) for found in dig(life.lab.read('/report'), 'migrations', [])]
-        return any(finding.get('severity') == 'Critical' for finding in findings)
+        problems = [finding['message'] for finding in findings if finding.get('severity') == 'Critical']
+        return any(not (is_lease_lost and 'two holders' in problem) for problem in problems)
 
     def is_copied() -> bool:
         return not was_frozen and len(life.read(prefix)[1]) == count
@@ -198,6 +208,6 @@ def step_write_after_rollback(life: Life, chance: random.Random) -> None:
     del life.status.left_behind[move.name]
     # A rollback that loses writes need not keep the destination running for a lease that only this cluster has.
     if not life.complaints and not within(20, lambda: time.time() - renewer.served > 4):
-        let_writes_in(move, move.destination, 7)
+        let_writes_in(move, move.destination, 7, lacks_lease(life, move.source, renewer.lease))
     renewer.stop()
     move.end()
