@@ -44,7 +44,8 @@ struct RestartJudge {
     /// The Local members that ended unexpectedly and serve again.
     private var exits: [Finding] {
         guard cluster.status.phase.isWhole else { return [] }
-        let names: Set<String> = Set(cluster.status.members.map(\.name))
+        // A cluster is whole again as soon as etcd has removed a member that is being replaced.
+        let names: Set<String> = Set(cluster.status.members.filter { $0.phase == .running }.map(\.name))
         var newest: [String: Timestamp] = [:]
         for error in cluster.status.lastErrors {
             guard let name = names.first(where: error.isExit), let time = error.observedAt, now - time < Self.period

@@ -92,6 +92,16 @@ struct ReportBuilderTests {
         #expect(endings == ["restarted", "replaced by a new member"])
     }
 
+    @Test("A member that was removed for its replacement is not called restarted")
+    func removedForReplacement() {
+        let report: ClusterReport = only { cluster in
+            cluster.status.members[1].phase = .failed
+            cluster.status.members[1].restarts = 1
+            cluster.status.lastErrors = [RecordedError(exitOf: "orders-1", "etcd ended", at: F.ago(5))]
+        }
+        #expect(!codes(report).contains("MemberRestarted"))
+    }
+
     @Test("Backups that not all controllers have promise no restore to any point in time")
     func unsharedBackups() {
         var (status, log) = (ClusterBackupStatus(), ChangeLogStatus())
