@@ -13,7 +13,7 @@ package enum Symptoms {
     /// The codes that each code explains.
     private static let explained: [FindingCode: Set<FindingCode>] = [
         .clusterQuorumLost: ofMissingMembers.union(ofMissingReads).union([
-            .quorumLost, .clusterUnreachable, .clusterDegraded, .statusStale,
+            .quorumLost, .clusterUnreachable, .clusterDegraded, .clusterFailed, .statusStale,
         ]),
         .clusterFailed: [.memberUnreachable, .clusterUnreachable],
         .quorumLost: ofMissingMembers.union(ofMissingReads),

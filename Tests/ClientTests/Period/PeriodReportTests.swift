@@ -139,6 +139,17 @@ struct PeriodReportTests {
         #expect(Self.report([journal], .full).entries.count == 3)
     }
 
+    @Test("A cluster that fails because it has lost its quorum is one outage")
+    func failureWithoutQuorum() {
+        let journal: JournalExcerpt = Self.journal(
+            "a",
+            [
+                Self.incident(.clusterQuorumLost, .critical, "0 of 3 members run", 0, 75, .noQuorum),
+                Self.incident(.clusterFailed, .critical, "0 of 3 members have their data", 0, 78),
+            ])
+        #expect(Self.report([journal]).entries.map(\.symptoms) == [[.clusterFailed]])
+    }
+
     @Test("A request comes before the work of the same second, and a deletion is called so")
     func changes() {
         let journal = Self.journal("a") {
