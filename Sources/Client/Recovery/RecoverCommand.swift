@@ -187,13 +187,15 @@ struct RecoverCommand: Command {
                 "\(names.listed) have different histories, and each choice may lose writes; nothing was changed"
                     + names.map { "\nto keep the writes of \($0.inert), add --from \(shell: $0)" }.joined())
         }
-        let doubt: String? =
-            hasNewerCopy
-            ? "another cluster has newer data"
-            : choice.unreadRival(among: choices).map { _ in "the storage could not be read, and may have newer data" }
-        if let doubt, isApproved, source == nil {
+        guard !hasNewerCopy || !isApproved || source != nil else {
             throw CommandFailure(
-                "\(doubt), so \"--yes\" chooses nothing; to lose those writes, add --from \(shell: choice.name)")
+                "another cluster has newer data, so \"--yes\" chooses nothing; to lose those writes, add --from \(shell: choice.name)"
+            )
+        }
+        guard choice.unreadRival(among: choices) == nil || !isApproved || source != nil else {
+            throw CommandFailure(
+                "the storage could not be read, so \"--yes\" chooses nothing; repair it, and run the command again\n"
+                    + "if it is lost for good, and \(choice.name.inert) is elsewhere, add --from \(shell: choice.name)")
         }
         let question = "Create etcdcluster/\(cluster) again from \(choice.consequence)?"
         guard try isApproved || session.console.ask(question, to: "recover") else {
