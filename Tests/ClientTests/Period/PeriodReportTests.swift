@@ -141,7 +141,7 @@ struct PeriodReportTests {
 
     @Test("A cluster that fails because it has lost its quorum is one outage")
     func failureWithoutQuorum() {
-        let journal: JournalExcerpt = Self.journal(
+        let journal: ClusterJournal = Self.journal(
             "a",
             [
                 Self.incident(.clusterQuorumLost, .critical, "0 of 3 members run", 0, 75, .noQuorum),
