@@ -139,7 +139,7 @@ def main() -> None:
     parser.add_argument("executables", nargs="+", type=os.path.abspath)
     parser.add_argument("--etcd", default="/usr/bin", type=os.path.abspath, help="the directory of an etcd")
     parser.add_argument("--mebibytes", default=2048, type=int, help="the size of the database")
-    parser.add_argument("--rounds", default=1, type=int, help="runs for each executable")
+    parser.add_argument("--rounds", default=2, type=int, help="runs for each executable, in alternating order")
     parser.add_argument("--inside", nargs=2, help=argparse.SUPPRESS)
     options = parser.parse_args()
     if options.inside:
