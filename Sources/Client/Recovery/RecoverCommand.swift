@@ -195,7 +195,7 @@ struct RecoverCommand: Command {
         guard choice.unreadRival(among: choices) == nil || !isApproved || source != nil else {
             throw CommandFailure(
                 "the storage could not be read, so \"--yes\" chooses nothing; repair it, and run the command again\n"
-                    + "if it is lost for good, and \(choice.name.inert) is elsewhere, add --from \(shell: choice.name)")
+                    + "if it is lost, but a member or a copy has that data, add --from \(shell: choice.name)")
         }
         let question = "Create etcdcluster/\(cluster) again from \(choice.consequence)?"
         guard try isApproved || session.console.ask(question, to: "recover") else {
