@@ -52,7 +52,10 @@ struct HelmTests {
             }
             try await helm("uninstall", "web", wait[0], wait[1], wait[2])
             #expect(try await kubectl.refused("get", "ec", "shop", "-n", "team").contains("NotFound"))
-            #expect(try await kubectl("get", "secrets", "-n", "team", "-o", "name") == "")
+            // A trial restore keeps its own Secrets until its member has stopped.
+            try await eventually("no Secret is left", timeout: .seconds(30)) {
+                try await kubectl("get", "secrets", "-n", "team", "-o", "name") == ""
+            }
 
             let manifests = try kubectl.file(try await helm("template", "web", chart, "--set=name=plain"))
             let applied = try await kubectl("apply", "-f", manifests)

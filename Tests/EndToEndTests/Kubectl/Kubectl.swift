@@ -121,6 +121,18 @@ struct Kubectl: Sendable {
         /// What it has printed so far.
         var output: String { readTextFile(file) ?? "" }
 
+        /// Waits until the output has these words in a row; a failure shows all that the command has printed.
+        ///
+        /// The spaces between them do not count, because the record of a trial restore can widen a column at any time.
+        func prints(_ words: String...) async throws {
+            try await eventually("kubectl prints \(words)") {
+                guard output.split(whereSeparator: \.isWhitespace).map(String.init).contains(words) else {
+                    throw TestSupportError("it \(process.isRunning ? "runs" : "has ended"), and printed:\n\(output)")
+                }
+                return true
+            }
+        }
+
         func exitCode() async throws -> Int32 {
             try await process.waitForExit(timeout: .seconds(30))
         }

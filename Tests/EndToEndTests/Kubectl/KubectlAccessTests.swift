@@ -39,7 +39,7 @@ struct KubectlAccessTests {
                 #expect(!shown.contains("hidden-value") && !shown.contains("aGlkZGVuLXZhbHVl"), "\(shown)")
             }
             let watching = try await eve.start("get", "ec", "-n", "shop", "-w")
-            try await eventually("the watch goes") { watching.output.contains("orders") }
+            try await watching.prints("orders")
             let tokens = try await admin("get", "accesstokens", "-o", "jsonpath={.items[*].metadata.name}")
             try await admin("delete", "accesstoken", String(tokens.split(separator: " ").first ?? ""))
             _ = try await watching.exitCode()

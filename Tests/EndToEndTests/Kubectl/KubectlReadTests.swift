@@ -102,11 +102,11 @@ struct KubectlReadTests {
             #expect(try await waiting.exitCode() == 0)
             #expect(waiting.output == "etcdcluster.lodestone.dev/demo condition met\n")
             try await kubectl("wait", "ec/demo", "--for=jsonpath={.status.phase}=Running", "--timeout=30s")
-            try await eventually("the watch shows the record") { watcher.output.contains("ADDED") }
+            try await watcher.prints("ADDED")
             // A kubectl that starts slowly lists the cluster when it runs already, and a quiet cluster does not change.
             try await kubectl("label", "ec/demo", "seen=yes")
-            try await eventually("the watch shows a change") { watcher.output.contains("MODIFIED   demo   Running") }
-            try await eventually("events are shown") { events.output.contains("MemberStarted") }
+            try await watcher.prints("MODIFIED", "demo", "Running")
+            try await events.prints("MemberStarted")
             let described = try await kubectl("describe", "ec", "demo")
             #expect(described.contains("Phase:") && described.contains("MemberStarted"), "\(described)")
             #expect(try await kubectl("events", "--for", "ec/demo").contains("MemberStarted"))
@@ -117,7 +117,7 @@ struct KubectlReadTests {
             #expect(try await kubectl.refused("wait", "--for=delete", "ec/demo", "--timeout=1s").contains("timed out"))
             #expect(try await fixture.lodestone("delete", "ec/demo", "--unprotect", "--wait=false").status == 0)
             try await kubectl("wait", "--for=delete", "ec/demo", "--timeout=60s")
-            try await eventually("the watch shows the end") { watcher.output.contains("DELETED    demo") }
+            try await watcher.prints("DELETED", "demo")
             try await kubectl("wait", "--for=delete", "ec/demo", "--timeout=10s")
         }
     }
