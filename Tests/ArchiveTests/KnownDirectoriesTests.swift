@@ -1,3 +1,4 @@
+import Model
 import System
 import TestSupport
 import Testing
@@ -15,9 +16,9 @@ struct KnownDirectoriesTests {
         try DirectoryStorage(path: vault + "/").guarded(by: KnownDirectories(in: directory.file("data")))
     }
 
-    private func store(_ name: String) async throws {
+    private func store(_ names: String...) async throws {
         try await FormWriter.store(
-            [1], as: try ObjectKey(["default", "orders", "7", name]), in: try storage(), form: StoredForm())
+            [1], as: try ObjectKey(["default", "orders", "7"] + names), in: try storage(), form: StoredForm())
     }
 
     @Test(
@@ -33,6 +34,19 @@ struct KnownDirectoriesTests {
         try File.rename(directory.file("away"), to: directory.file(point))
         try await store("second")
         #expect(try await storage().list(below: try ObjectKey([])).map(\.key.components.last) == ["first", "second"])
+    }
+
+    @Test("A reader finds a vanished directory unavailable and not empty, and needs no mark beside the objects")
+    func reading() async throws {
+        var reader = StateReader(of: "orders", namespace: "default", in: try storage(), trust: StorageTrust(keys: nil))
+        let wish = StateWish(PastPoint())
+        try await reader.list(for: wish)
+        try await store("20270101000000", "snapshot.db")
+        try File.removeTree(vault + "/lodestone-storage.txt")
+        try await reader.list(for: wish)
+        try File.removeTree(vault)
+        let error = await #expect(throws: ArchiveError.self) { try await reader.list(for: wish) }
+        #expect(error?.code == .storageUnavailable && error?.remedy.contains("mount it again") == true)
     }
 
     @Test("A directory that was emptied on purpose takes objects after the remedy")

@@ -39,7 +39,9 @@ package struct StateReader: Sendable {
         var scope: ListingScope = isWhole || wish.target != nil ? .all : .withoutSegments
         scope.incarnation = point.incarnation
         let objects: BackupListing = try await BlockingTask.run { [storage, folder, scope] in
-            try await BackupListing(below: try ObjectKey(folder), scope, in: storage)
+            let listing: BackupListing = try await BackupListing(below: try ObjectKey(folder), scope, in: storage)
+            if listing.objects.isEmpty { try storage.requireMount(below: try ObjectKey(folder)) }
+            return listing
         }
         if wish.obeysChoices {
             let choices: HistoryChoices = HistoryChoices(

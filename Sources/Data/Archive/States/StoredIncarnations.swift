@@ -21,9 +21,7 @@ package enum StoredIncarnations {
         -> [Found]
     {
         try await BlockingTask.run {
-            if let directory = storage as? DirectoryStorage {
-                try directory.known?.require(directory.path, for: try ObjectKey([namespace, cluster]))
-            }
+            try storage.requireMount(below: try ObjectKey([namespace, cluster]))
             let listing: BackupListing = try await BackupListing(
                 below: try ObjectKey([namespace, cluster]), .all, in: storage)
             let backups: [BackupDirectory] = BackupDirectory.all(among: listing.objects).filter(\.hasManifest)

@@ -45,7 +45,7 @@ public struct DirectoryStorage: BackupStorage {
     }
 
     func draft(of key: ObjectKey) throws(ArchiveError) -> StagingFile {
-        try known?.require(path, for: key)
+        try known?.require(path, for: key, code: .misconfigured)
         return try StagingFile.create(for: key, below: path, owner: owner)
     }
 

@@ -26,8 +26,8 @@ public struct KnownDirectories: Sendable {
         access("\(directory)/\(Self.mark)", F_OK) != 0 && errno == ENOENT && access(note(of: directory), F_OK) == 0
     }
 
-    /// - Throws: `ArchiveError` if the directory has vanished, or the folder of a key in it.
-    func require(_ directory: String, for key: ObjectKey) throws(ArchiveError) {
+    /// - Throws: `ArchiveError` with `code` if the directory has vanished, or the folder of a key in it.
+    func require(_ directory: String, for key: ObjectKey, code: ArchiveError.Code) throws(ArchiveError) {
         let folder: String = Self.folder(of: key, in: directory)
         let isGone: Bool = hasVanished(directory)
         guard
@@ -37,8 +37,8 @@ public struct KnownDirectories: Sendable {
         let create: ShellCommand = "install -d -o \(geteuid()) -m 700 \(directory)"
         let touch: ShellCommand = "touch \(mark)"
         throw ArchiveError(
-            .misconfigured, "directory \(directory)",
-            "\(isGone ? "its former content" : folder) has vanished, as under a missing mount, so nothing is written there",
+            code, "directory \(directory)",
+            "\(isGone ? "its former content" : folder) has vanished, as under a missing mount, so it is not used",
             remedy: "mount it again. If you have emptied or replaced it, run \(create) and \(touch) on the "
                 + "controller's machine")
     }
@@ -87,5 +87,13 @@ extension BackupStorage {
         guard var directory = self as? DirectoryStorage else { return self }
         directory.known = known
         return directory
+    }
+
+    /// Checks that an empty listing below a prefix would be the truth; it can block.
+    ///
+    /// - Throws: `ArchiveError` if the storage is a known directory that has vanished.
+    func requireMount(below prefix: ObjectKey) throws(ArchiveError) {
+        guard let directory = self as? DirectoryStorage else { return }
+        try directory.known?.require(directory.path, for: prefix, code: .storageUnavailable)
     }
 }
