@@ -187,12 +187,13 @@ struct RecoverCommand: Command {
                 "\(names.listed) have different histories, and each choice may lose writes; nothing was changed"
                     + names.map { "\nto keep the writes of \($0.inert), add --from \(shell: $0)" }.joined())
         }
-        guard !hasNewerCopy || !isApproved || source != nil else {
+        let isUnattended: Bool = isApproved && source == nil
+        if isUnattended, hasNewerCopy {
             throw CommandFailure(
                 "another cluster has newer data, so \"--yes\" chooses nothing; to lose those writes, add --from \(shell: choice.name)"
             )
         }
-        guard choice.unreadRival(among: choices) == nil || !isApproved || source != nil else {
+        if isUnattended, choice.hasUnreadRival(among: choices) {
             throw CommandFailure(
                 "the storage could not be read, so \"--yes\" chooses nothing; repair it, and run the command again\n"
                     + "if it is lost, but a member or a copy has that data, add --from \(shell: choice.name)")

@@ -24,12 +24,26 @@ struct RecoveryJob: Job {
         if work == .check, cluster.recoveredChoice?.isPast == true { return try await prepareSetBack(handle) }
         let remains = try await requireLostQuorum(handle.clock)
         if work == .survey { return try await survey(remains, handle.clock) }
-        // The restore checks the size of a backup.
+        // The restore checks the size of a backup. After a loss of memory, it also waits for the storage.
         if let choice = cluster.recoveredChoice, !choice.isBackup {
             let size = cluster.hostedMembers.first { $0.name == choice.name }?.dbSize
             try await local.staging.requireRoom(for: cluster, backupSize: Int(size?.bytes ?? 0), isReplayed: true)
+        } else if cluster.status.operation?.automatic != true {
+            try await requireStorage()
         }
         return RestoreResult()
+    }
+
+    /// Checks the storage, so that no member is given up for a restore that can only wait.
+    private func requireStorage() async throws {
+        do {
+            try await sources.read(for: RebuildStage.restored(cluster)) { _ in }
+        } catch {
+            var failure: RestoreFailure = RestoreFailure(error)
+            guard failure.course == .again else { return }
+            failure.description = "the backup cannot be read, so the members keep their data: \(failure)"
+            throw failure
+        }
     }
 
     /// Builds the earlier state once, so that no member stops for a state that the storage does not give.

@@ -82,12 +82,15 @@ public struct RecoveryChoice: Structure {
     /// Whether it stands for a storage of backups that could not be read; `message` says why.
     package var isUnreadStorage: Bool { isBackup && revision == nil }
 
-    /// The storage that could not be read, if it may have writes that this choice lacks.
+    /// Whether a storage that could not be read may have writes that this choice lacks.
     ///
-    /// A member that has every revision that is known is as new as the change log.
-    package func unreadRival(among choices: [RecoveryChoice]) -> RecoveryChoice? {
-        isBackup || lostRevisions ?? 0 > 0 ? choices.first(where: \.isUnreadStorage) : nil
+    /// The last revision that was seen proves nothing: the records may be from an older backup of the controller.
+    package func hasUnreadRival(among choices: [RecoveryChoice]) -> Bool {
+        (isBackup || !isLossless) && choices.contains(where: \.isUnreadStorage)
     }
+
+    /// Whether the data is known to have every write that was acknowledged.
+    private var isLossless: Bool { loss == .exact && lostRevisions == 0 }
 
     /// By how much the revision is increased if the cluster is created from this data; nil if it stays.
     ///
@@ -95,7 +98,7 @@ public struct RecoveryChoice: Structure {
     /// - Returns: The number of revisions.
     public func revisionBump(wish: Int64?) -> Int64? {
         RevisionRaise(
-            mayBeBehind: loss != .exact || lostRevisions != 0, keepsEndpoints: true, isKubernetes: false,
+            mayBeBehind: !isLossless, keepsEndpoints: true, isKubernetes: false,
             knownGap: (seenRevision ?? 0) - (revision ?? 0), wish: wish
         ).amount
     }

@@ -58,6 +58,37 @@ struct RecoverTests {
         }
     }
 
+    @Test("While the storage cannot be read, --yes chooses nothing, and no member is given up for a backup")
+    func unreadStorage() async throws {
+        try await ControllerFixture.run { fixture, _ in
+            try await fixture.apply(
+                ControllerFixture.manifest("orders", more: "  backup: {interval: 1h, log: {interval: 1s}}"))
+            let old = try await fixture.waitForCluster("orders")
+            try await SteadyWriter.fill(old.status.members[1].endpoint, ["a", "b"])
+            try await eventually("the last write is logged", timeout: .seconds(60)) {
+                let backup = try await fixture.record(EtcdCluster.self, "orders")?.status.backup
+                return backup?.kept == 1 && backup?.log?.revision ?? 0 >= 3
+            }
+            let storage = "\(fixture.data)/backups"
+            try #require(rename(storage, fixture.file("unmounted")) == 0)
+            try Self.destroy(["orders-0", "orders-2"], of: old, fixture)
+            try await Self.waitUntilLost("orders", fixture)
+
+            let unattended = try await fixture.lodestone("recover", "orders", "--yes")
+            #expect(unattended.status == 1 && unattended.errors.contains("add --from orders-1"), "\(unattended)")
+            let choices = try #require(try await fixture.record(EtcdCluster.self, "orders")?.status.recovery?.choices)
+            let backup = try #require(choices.first { $0.isBackup && $0.revision != nil }).name
+            let named = try await fixture.lodestone("recover", "orders", "--from", backup, "--yes", "--timeout", "40s")
+            #expect(named.status == 1 && named.errors.contains("the members keep their data"), "\(named)")
+            #expect(try await fixture.record(EtcdCluster.self, "orders")?.status.incarnation == old.status.incarnation)
+
+            try #require(rename(fixture.file("unmounted"), storage) == 0)
+            try await fixture.succeed("recover", "orders", "--from", backup, "--yes")
+            try await fixture.waitForCluster("orders")
+            #expect(try await Self.keys(old.status.members[0].endpoint) == ["a", "b"])
+        }
+    }
+
     @Test("A serving cluster is set back at its endpoints, and the printed command returns to the former state")
     func setBack() async throws {
         try await ControllerFixture.run { fixture, _ in

@@ -266,18 +266,18 @@ struct RecoveryEvidenceTests {
     }
 
     @Test(
-        "An unread storage is a rival of a backup, and of a member that lacks known writes",
+        "An unread storage is a rival of all data except a member that has every write for certain",
         arguments: [
             (true, 0, true, true), (true, 5, false, false), (false, 5, true, true), (false, 0, true, false),
-            (false, nil, true, false),
+            (false, nil, true, true), (false, nil, false, false),
         ] as [(Bool, Int64?, Bool, Bool)])
     func unreadRival(isBackup: Bool, lost: Int64?, isUnread: Bool, expected: Bool) {
         var evidence: RecoveryEvidence = RecoveryEvidence()
         if isUnread { evidence.storageProblem = "s3://vault: denied" }
         var choice: RecoveryChoice = RecoveryChoice()
         (choice.isBackup, choice.revision, choice.lostRevisions) = (isBackup, 80, lost)
-        let rival: String? = choice.unreadRival(among: [choice] + evidence.choices)?.name
-        #expect(rival == (expected ? "storage" : nil))
+        choice.loss = lost == nil ? .unknown : .exact
+        #expect(choice.hasUnreadRival(among: [choice] + evidence.choices) == expected)
     }
 
     @Test(
