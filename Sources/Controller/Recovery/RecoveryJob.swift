@@ -34,14 +34,13 @@ struct RecoveryJob: Job {
         return RestoreResult()
     }
 
-    /// Checks the storage, so that no member is given up for a restore that can only wait.
+    /// Checks the storage, so that no member is given up for a restore that would wait or fail.
     private func requireStorage() async throws {
         do {
             try await sources.read(for: RebuildStage.restored(cluster)) { _ in }
-        } catch {
+        } catch  where !Task.isCancelled {
             var failure: RestoreFailure = RestoreFailure(error)
-            guard failure.course == .again else { return }
-            failure.description = "the backup cannot be read, so the members keep their data: \(failure)"
+            failure.description = "the backup cannot be read, so nothing was changed: \(failure)"
             throw failure
         }
     }
@@ -154,7 +153,7 @@ struct RecoveryJob: Job {
                 if let copy = latest.copy, evidence.storageProblem == nil {
                     evidence.storageProblem = "only its copy \(copy) gave a backup"
                 }
-                if !backups.contains(where: { $0.storedName == latest.backup.name }) {
+                if backups.allSatisfy({ $0.storedName != latest.backup.name || BackupPresence.wasMissing($0) }) {
                     evidence.add(
                         unrecorded: latest.backup.name, of: latest.backup.cluster.incarnation,
                         DataFigures(latest.backup), reaching: latest.reach, finished: latest.backup.finished)

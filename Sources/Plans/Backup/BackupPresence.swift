@@ -130,6 +130,11 @@ package enum BackupPresence {
         backup.status.phase == .lost || backup.status.conditions[.stored]?.reason == keyMissing
     }
 
+    /// Whether the last check has not found the backup; the storage may have it again.
+    package static func wasMissing(_ backup: EtcdBackup) -> Bool {
+        backup.status.phase == .lost && backup.status.conditions[.stored]?.reason == missing
+    }
+
     /// Whether the last check lies in the future, because the clock was set back since then.
     private static func isCheckedAhead(_ backup: EtcdBackup, of now: Timestamp) -> Bool {
         (backup.status.checkedTime ?? backup.status.completionTime)?.isAhead(of: now) ?? false

@@ -318,13 +318,13 @@ extension RecoveryEvidence {
         backup?.logged = revision > own ? revision : nil
     }
 
-    /// The incarnation whose latest state in the storage is to be read; nil if a member has data, or nothing is stored.
+    /// The incarnation whose latest state in the storage is to be read; nil if a member and a backup are known.
     ///
-    /// A restored controller has no records of the backups that were made after its own. `served` has the
-    /// incarnations under which the cluster has served, the last one first.
+    /// A restored controller has no records of the backups that were made after its own, and under a missing mount all
+    /// backups count as lost. `served` has the incarnations under which the cluster has served, the last one first.
     package func searchedIncarnation(of cluster: EtcdCluster, among backups: [EtcdBackup], served: [String]) -> String?
     {
-        guard ranked.isEmpty, cluster.spec.backup != nil else { return nil }
+        guard ranked.isEmpty || backup == nil, cluster.spec.backup != nil else { return nil }
         guard cluster.isRecoveryBegun else { return cluster.acceptedIncarnation }
         // The incarnation of a recovery that has failed has no backups.
         if let restored = cluster.status.restore?.cluster?.incarnation { return restored }

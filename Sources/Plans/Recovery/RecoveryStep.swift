@@ -277,7 +277,7 @@ package enum RecoveryStep {
             step.next = .again(after: pollInterval, because: "the quorum is being checked")
         case .failed(let error):
             var recovery = recovery
-            recovery.phase = .waiting
+            (recovery.phase, recovery.message) = (.waiting, "\(error)")
             refuse(recovery, for: error, &step, now)
             step.next = .again(after: .zero, because: "the refusal is stored")
         case .succeeded:

@@ -79,11 +79,18 @@ struct RecoverTests {
             let choices = try #require(try await fixture.record(EtcdCluster.self, "orders")?.status.recovery?.choices)
             let backup = try #require(choices.first { $0.isBackup && $0.revision != nil }).name
             let named = try await fixture.lodestone("recover", "orders", "--from", backup, "--yes", "--timeout", "40s")
-            #expect(named.status == 1 && named.errors.contains("the members keep their data"), "\(named)")
+            #expect(named.status == 1 && named.errors.contains("so nothing was changed"), "\(named)")
             #expect(try await fixture.record(EtcdCluster.self, "orders")?.status.incarnation == old.status.incarnation)
 
+            // After a check, the record calls the backup lost, and does so for a while after the mount has returned.
+            #expect(try await fixture.lodestone("backup", "verify", backup).status == 1)
+            #expect(try await fixture.record(EtcdBackup.self, backup)?.status.phase == .lost)
+            let later = try await fixture.lodestone("recover", "orders", "--yes")
+            #expect(later.status == 1 && later.errors.contains("add --from orders-1"), "\(later)")
             try #require(rename(fixture.file("unmounted"), storage) == 0)
-            try await fixture.succeed("recover", "orders", "--from", backup, "--yes")
+            let plan = try await fixture.succeed("recover", "orders", "--dry-run", "-o", "json")
+            let found = try #require(try Self.choices(plan).first { $0.isBackup })
+            try await fixture.succeed("recover", "orders", "--from", found.name, "--yes")
             try await fixture.waitForCluster("orders")
             #expect(try await Self.keys(old.status.members[0].endpoint) == ["a", "b"])
         }
