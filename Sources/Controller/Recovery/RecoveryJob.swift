@@ -155,7 +155,7 @@ struct RecoveryJob: Job {
                 }
                 if backups.allSatisfy({ $0.storedName != latest.backup.name || BackupPresence.wasMissing($0) }) {
                     evidence.add(
-                        unrecorded: latest.backup.name, of: latest.backup.cluster.incarnation,
+                        unrecorded: latest.backup.name, of: latest.backup.cluster.incarnation, searched: incarnation,
                         DataFigures(latest.backup), reaching: latest.reach, finished: latest.backup.finished)
                 }
             } catch {

@@ -336,10 +336,13 @@ extension RecoveryEvidence {
     }
 
     /// Takes a backup without a record, unless the one with a record reaches further.
+    ///
+    /// Beside a member's data, only one of the `searched` incarnation counts: other revisions cannot be compared.
     package mutating func add(
-        unrecorded name: String, of incarnation: String, _ figures: DataFigures, reaching reach: Int64,
-        finished: Timestamp
+        unrecorded name: String, of incarnation: String, searched: String, _ figures: DataFigures,
+        reaching reach: Int64, finished: Timestamp
     ) {
+        guard ranked.isEmpty || incarnation == searched else { return }
         if let backup, !backup.isFormer, backup.reach > reach { return }
         backup = StoredBackup(
             name: name, revision: figures.revision, keys: figures.keys, hashKV: figures.hashKV, logged: reach,

@@ -310,18 +310,22 @@ package enum RecoveryStep {
         }
     }
 
-    /// Forgets the former members except for their names, addresses and settings.
-    private static func beginAgain(_ cluster: inout EtcdCluster, as incarnation: String) {
-        // All members start with the newest settings that one of them had: an older etcd cannot read data of a newer one.
+    /// The settings with which all members start again: an older etcd cannot read data of a newer one.
+    private static func newestSettings(of cluster: EtcdCluster) -> MemberSettings? {
         let settings = cluster.plannedMembers.compactMap { member -> MemberSettings? in
             var own = member.settings
             // Flags that a member was still trying may keep etcd from starting.
             if let former = member.formerSettings, former.version == own?.version { own?.takeOptions(of: former) }
             return own
         }
-        let newest = settings.max {
+        return settings.max {
             EtcdVersion($0.version) ?? EtcdVersion(0, 0, 0) < EtcdVersion($1.version) ?? EtcdVersion(0, 0, 0)
         }
+    }
+
+    /// Forgets the former members except for their names, addresses and settings.
+    private static func beginAgain(_ cluster: inout EtcdCluster, as incarnation: String) {
+        let newest: MemberSettings? = newestSettings(of: cluster)
         var status = cluster.status
         status.members = cluster.plannedMembers.map { member in
             var fresh = member.joining(for: .repair)
@@ -354,7 +358,7 @@ package enum RecoveryStep {
         }
         restore.revisionBump = cluster.recoveredChoice?.revisionBump(wish: cluster.status.recovery?.revisionBump)
         spec.restore = restore
-        spec.version = cluster.plannedMembers.compactMap(\.settings?.version).first ?? spec.version
+        spec.version = newestSettings(of: cluster)?.version ?? spec.version
         return spec
     }
 

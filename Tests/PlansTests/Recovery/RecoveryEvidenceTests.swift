@@ -233,7 +233,7 @@ struct RecoveryEvidenceTests {
         #expect(evidence.searchedIncarnation(of: cluster, among: [], served: []) == "one")
         var figures: DataFigures = DataFigures()
         figures.revision = 85
-        evidence.add(unrecorded: "later", of: "one", figures, reaching: reach, finished: .now)
+        evidence.add(unrecorded: "later", of: "one", searched: "one", figures, reaching: reach, finished: .now)
         let choice: RecoveryChoice = try #require(evidence.choices.first)
         #expect(choice.name == expected && choice.revision == max(90, reach))
 
@@ -244,6 +244,33 @@ struct RecoveryEvidenceTests {
         let names: [String?] = [restore.backupRef?.name, restore.backup, restore.cluster?.incarnation]
         let wanted: [String?] = expected == "b" ? ["b", nil, nil] : [nil, "later", "one"]
         #expect(names == wanted && restore.latest)
+    }
+
+    @Test(
+        "Beside a member, the storage is searched if no record has a backup, and only the same history counts",
+        arguments: [("one", ["found", "m-0"]), ("given-up", ["m-0"])])
+    func besideMember(incarnation: String, expected: [String]) {
+        var cluster = EtcdCluster()
+        cluster.spec.backup = BackupPolicy()
+        cluster.status.incarnation = "one"
+        var evidence = RecoveryEvidence()
+        evidence.survivors = [Self.survivor("m-0", index: 90, revision: 85)]
+        #expect(evidence.searchedIncarnation(of: cluster, among: [], served: []) == "one")
+        evidence.add(unrecorded: "found", of: incarnation, searched: "one", DataFigures(), reaching: 99, finished: .now)
+        #expect(evidence.choices.map(\.name) == expected)
+    }
+
+    @Test("In the middle of an upgrade, the backup is judged for the newest version that a member had")
+    func versionOfRestore() {
+        var cluster = EtcdCluster()
+        cluster.status.members = ["3.5.30", "3.6.12", "3.5.30"].enumerated().map { index, version in
+            var member = MemberStatus()
+            member.name = "m-\(index)"
+            member.settings = MemberSettings()
+            member.settings?.version = version
+            return member
+        }
+        #expect(RecoveryStep.restoringSpec(of: cluster).version == "3.6.12")
     }
 
     @Test(
