@@ -266,6 +266,7 @@ struct RecoveryEvidenceTests {
         cluster.status.members = ["3.5.30", "3.6.12", "3.5.30"].enumerated().map { index, version in
             var member = MemberStatus()
             member.name = "m-\(index)"
+            member.peerURL = "peer-\(index)"
             member.settings = MemberSettings()
             member.settings?.version = version
             return member
